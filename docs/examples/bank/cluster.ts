@@ -35,7 +35,6 @@ export async function startShard(shard: number, url?: string) {
   });
 
   // `node.list` reads only this node's store, so other nodes ask this actor.
-  // Rows keep their `fields` in a reply only if the list has an `order`.
   const lister = fromCallback<List>(({ receive }) =>
     receive(({ after, reply }) =>
       reply(node.list(type, { after, order: "oldest" }))
