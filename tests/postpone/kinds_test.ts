@@ -15,7 +15,7 @@ import {
   sendTo,
   spawnChild,
 } from "xstate";
-import { kinds, name, testKinds, upTo } from "./cluster.ts";
+import { kinds, name, storedKinds, testKinds, upTo } from "./cluster.ts";
 import {
   answer,
   change,
@@ -575,6 +575,66 @@ const cases: Record<string, Case> = {
     outcomes: ["bug", [2]],
     reported: /bug/,
   },
+  "a promise that a refused step has given doesn't answer": {
+    machine: on({
+      check: does(keep),
+      yes: does(
+        ({ context }: Step) => context.caller(Promise.resolve("yes")),
+        answer(refuse),
+      ),
+      decide: does(late(() => "later")),
+    }),
+    asks: ["check", "yes", "decide"],
+    outcomes: ["later", "no", []],
+  },
+  "a late answer leaves the step that finishes its actor": {
+    machine: on({
+      check: does(keep),
+      decide: { target: ".over", actions: late(() => "last") },
+    }, { initial: "open", states: { open: {}, over: { type: "final" } } }),
+    asks: ["check", "decide"],
+    outcomes: ["last", []],
+  },
+  "a refused step doesn't finish its actor": {
+    machine: on({
+      add: does(log),
+      quit: { target: ".over", actions: answer(refuse) },
+    }, { initial: "open", states: { open: {}, over: { type: "final" } } }),
+    asks: ["quit", "add"],
+    outcomes: ["no", [2]],
+  },
+  "a refusal in a child is no error for its parent": {
+    machine: on({ pay: does(forwardTo("child")) }, {
+      invoke: { id: "child", src: "child", onError: does(logs(() => "error")) },
+    }, { child: machineOf({ on: { pay: does(answer(refuse)) } }) }),
+    asks: ["pay", "pay"],
+    outcomes: ["no", "no"],
+    log: [],
+  },
+  "a child's refused step starts no child of its own": {
+    machine: parentOf(
+      on(
+        {
+          start: does(
+            spawnChild("part", { id: "part", systemId: "part" }),
+            answer(({ event }) => event.n === 1 ? refuse() : "started"),
+          ),
+        },
+        {},
+        { part: machineOf({}) },
+      )(),
+      ["start"],
+    ),
+    asks: ["start", "start"],
+    outcomes: ["no", "started"],
+  },
+  "a bug in an async reply is reported too": {
+    machine: on({ get: does(log, answer(() => Promise.resolve().then(bug))) }),
+    asks: ["get"],
+    outcomes: ["bug"],
+    log: [1],
+    reported: /bug/,
+  },
   "a child that forgets its reply makes the ask reject": {
     machine: parentOf(
       machineOf({
@@ -656,6 +716,62 @@ testKinds(
       await assert.rejects(cluster.settle(actor.ask({ type, n: 1 })), /no$/);
     }
     assert.deepEqual((await cluster.contextOf(actor)).log, []);
+  },
+);
+
+testKinds(
+  storedKinds,
+  "no late answer leaves a step that is undone by what it sends to its actor",
+  async (cluster) => {
+    const { actor } = await cluster.run(
+      on({
+        check: does(keep),
+        yes: does(
+          late(() => "yes"),
+          sendTo(({ self }) => self, { type: "bad" }),
+        ),
+        bad: does(change(refuse)),
+        decide: does(late(() => "later")),
+      })(),
+    );
+    const checked = actor.ask({ type: "check" });
+    await assert.rejects(cluster.settle(actor.ask({ type: "yes" })), /no$/);
+    actor.send({ type: "decide" });
+    assert.equal(await cluster.settle(checked), "later");
+  },
+);
+
+testKinds(
+  ["keyed", "saved"],
+  "a refusal for a caller that has left is reported after a move",
+  async (cluster) => {
+    const machine = on({ check: does(keep), decide: does(late(refuse)) })();
+    const { actor, host } = await cluster.run(machine);
+    const checked = actor.ask({ type: "check" }, { timeoutMs: 100 });
+    assert.deepEqual(await cluster.outcomes([checked]), ["timeout"]);
+    await cluster.startHost(machine);
+    await cluster.stop(host);
+    await cluster.settle(actor.ask({ type: "decide" }));
+    await cluster.advance(100);
+    const crashes = cluster.events.filter(({ type }) =>
+      type === "actor_crashed"
+    );
+    assert.match(JSON.stringify(crashes), /"reason":"[^"]*no"/);
+  },
+);
+
+testKinds(
+  kinds,
+  "an error in the first reply fails the start",
+  async (cluster) => {
+    const node = await cluster.start();
+    await assert.rejects(async () => {
+      cluster.host(
+        node,
+        machineOf({ entry: answer(refuse), on: { add: does(log) } }),
+      );
+      await cluster.settle(cluster.actorAt(node).ask({ type: "add" }));
+    }, (error: Error) => /\bno$/.test(String(error.cause ?? error)));
   },
 );
 

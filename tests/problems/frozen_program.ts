@@ -3,6 +3,7 @@
  *
  * @module
  */
+import assert from "node:assert/strict";
 import process from "node:process";
 import FakeTimers from "@sinonjs/fake-timers";
 import { createMachine } from "xstate";
@@ -38,11 +39,13 @@ function block(ms: number): void {
 
 let hasFired = false;
 realTimeout(() => hasFired = true, 100);
-const isEndless = way === "named" || way === "keyed";
+const isEndless = /^(named|keyed|snapshot)$/.test(way!);
 const endMs = realMs() + (isEndless ? 60_000 : 3_000);
 while (!hasFired && realMs() < endMs) {
-  const code = await actor.ask({ type: "print" }).catch(({ code }) => code);
-  if (code !== "unhandled") throw new Error(`The answer is ${code}`);
+  if (way === "snapshot") await actor.snapshot();
+  else {await assert.rejects(actor.ask({ type: "print" }), {
+      code: "unhandled",
+    });}
   block(5);
 }
 console.log(hasFired ? "the timer has fired" : "the loop has ended");

@@ -16,8 +16,8 @@ async function outputOf(way: string): Promise<string> {
   return `${way}: ${decoder.decode(stdout)}${decoder.decode(stderr)}`.trim();
 }
 
-Deno.test("timers run beside an endless loop of local asks", async () => {
-  const ways = ["named", "keyed"];
+Deno.test("timers run beside an endless loop of local calls", async () => {
+  const ways = ["named", "keyed", "snapshot"];
   assert.deepEqual(
     await Promise.all(ways.map(outputOf)),
     ways.map((way) => `${way}: the timer has fired`),

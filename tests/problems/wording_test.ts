@@ -94,8 +94,6 @@ const texts: Readonly<Record<Cause["code"], string>> = {
     '"pay" has been the oldest postponed event of order/7 for over five minutes. Unless that is intended, give its state a way out, such as after or onError',
   postponed_full:
     `order/7 is full of postponed events, and "pay" has been the oldest for over five minutes. The event that would end the wait may be held up in its inbox or a sender's outbox. Send that with ask, or raise postponedMax`,
-  ask_loop:
-    'a loop of asks has kept all timers and sockets from running for 5 s, last with "pay" for order/7. Wait before you ask again: with after in a machine, or with setTimeout in a loop',
   blocked:
     "blocked or paused for 8 s, so others may have taken this node for dead. Look for long synchronous code, or a lack of CPU",
   tls_expiring:
