@@ -123,6 +123,7 @@ Deno.test({
   await using host = await start("host", {
     epmd_port,
     epmd_address: "127.0.0.1",
+    tls: false,
   }, events);
   const context = {
     at: new Date("2026-02-03T04:05:06.789Z"),
