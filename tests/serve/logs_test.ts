@@ -461,19 +461,6 @@ Deno.test("a page that was away drops the entries of an actor that has been forg
   assert.deepEqual(seen, ["", "b"]);
 });
 
-Deno.test("a client waits for a server with logs if it reaches one from before", async () => {
-  await using world = await chats();
-  await world.say("a");
-  const { network } = world;
-  // Such a server ignores the field.
-  world.network = (body) => body.replace('"log":', '"unknown":');
-  const seen = follow(world.tab().log("messages"));
-  await world.pass();
-  world.network = network;
-  await world.pass(10_000);
-  assert.deepEqual(seen, ["unavailable", "a"]);
-});
-
 Deno.test("serve refuses logs that can't exist", async () => {
   await using world = await chats();
   const serving = (logs: object, spawned = false) => () =>

@@ -272,6 +272,7 @@ Deno.test("calls to a spawned actor wait at the limits of a socket, and each cou
   world.apis[0] = serve(node, { till } as any, {
     clock: world.clock,
     socket: true,
+    publicSocket: true,
     limits,
   });
   world.page({ WebSocket: world.socketClass() });

@@ -12,6 +12,9 @@ const encoder = new TextEncoder();
 const PATHS = /\/(create|ask|send|snapshot|log|events|stream|alive|limits)$/,
   HEADERS = /^(content-type|idempotency-key|authorization)$/;
 
+/** Browsers send such an `Accept` header to any origin, whatever its list allows. */
+const SAFE_ACCEPT = /^[\w*/;=, -]{0,128}$/;
+
 export type Network = ReturnType<typeof networkOf>;
 
 export function networkOf({ clock, now, sleep, check }: Trial) {
@@ -78,7 +81,9 @@ export function networkOf({ clock, now, sleep, check }: Trial) {
         failure = new TypeError("Failed to fetch");
       check(
         PATHS.test(url) &&
-          [...headers.keys()].every((name) => HEADERS.test(name)),
+          [...headers].every(([name, value]) =>
+            name === "accept" ? SAFE_ACCEPT.test(value) : HEADERS.test(name)
+          ),
         0,
         `${url} needs a new path or header`,
       );

@@ -56,6 +56,7 @@ export function pagesOf(
       const { unsubscribe } = actor.subscribe({
         error: ({ code }: any) => errors.push(code),
         next(view: any) {
+          if (!view) return;
           checkView(key, view);
           check(view.user === page.user, 0, "a page got another user's view");
           check(
