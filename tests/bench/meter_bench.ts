@@ -6,7 +6,7 @@
  *
  * Needs Valgrind, Node 26 (`node26`) and PostgreSQL. Each figure takes up to a minute. Variables:
  *
- * - `LOADS` selects some of `workflow`, `counter`, `named`, `fields`, `ignored`, `keyed`, `saved` and `spawn`; see `meter/loads.ts`.
+ * - `LOADS` selects some of `workflow`, `counter`, `named`, `fields`, `ignored`, `keyed`, `local`, `saved` and `spawn`; see `meter/loads.ts`.
  * - `ONLY` is `today` or `released`.
  * - `RECENT=1` switches recent events on, and `RECENT=details` their details too. Use the latter with `ONLY=today`.
  * - `TOP=1` counts today's code during a measurement of `rookery top`.

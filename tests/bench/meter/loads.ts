@@ -121,6 +121,20 @@ export const loads: Readonly<Record<string, Load>> = {
       return counting(actors.length, (key) => actors[key]!.ask(add));
     },
   },
+  /** Asks one of 100 named counters on the caller's own node. */
+  local: {
+    needs: "port",
+    window: 6_400,
+    ms: 0.02,
+    async start() {
+      const node = await newNode(common);
+      const actors = Array.from({ length: 100 }, (_, key) => {
+        node.spawn(`k${key}`, counter);
+        return node.actor(`k${key}`);
+      });
+      return counting(actors.length, (key) => actors[key]!.ask(add));
+    },
+  },
   /** Asks one of 100 saved counters on the caller's own node, where the step is the largest part of a call. */
   saved: {
     needs: "port",
