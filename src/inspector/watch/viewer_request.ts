@@ -6,7 +6,7 @@
  */
 import { type AnyRef, logicOf } from "../../otp/mod.ts";
 import { postponedOf } from "../../otp/postponed_events.ts";
-import { offerReply, typesOf } from "../../otp/requests.ts";
+import { typesOf } from "../../otp/requests.ts";
 import type { Clock } from "../../ports/world.ts";
 import { reasonOf } from "../../protocol/general/reason.ts";
 import { ADDED_REPLY } from "../../wire/values/encode.ts";
@@ -77,8 +77,9 @@ export class ViewerRequest {
       return reply;
     };
     const event = { ...given };
-    const isRequest = typesOf(logicOf(ref) ?? {}).has(event.type);
-    offerReply(event, take, isRequest);
+    const types = typesOf(logicOf(ref) ?? {}),
+      isRequest = types.has(event.type);
+    types.offerReply(event, { take, isRequest });
     ref.send(event);
     const waiting = isRequest && postponedOf(ref)?.all() || [];
     if (waiting.some((each) => each.event === event)) this.isOwed = true;
