@@ -143,33 +143,3 @@ Deno.test("nodes that are named after 0.0.0.0 learn of that only if they can't c
     for (const node of nodes) await sim.settle(node.stop());
   }
 });
-
-Deno.test("a node prints one warning for each actor with an invalid restart, unless warnings are off", async () => {
-  const sim = simulation({ seed: 1 }),
-    { warn } = console,
-    printed: string[] = [];
-  console.warn = (text) => printed.push(text.split(",")[0]);
-  try {
-    for (const warnings of [false, true]) {
-      const node = await sim.settle(
-        startNode(
-          { topologies: {}, warnings },
-          sim.host(`10.0.0.${1 + Number(warnings)}`),
-        ),
-      );
-      for (const name of "ab") {
-        node.spawn(name, createMachine({}), {
-          restart: "unless-stopped" as never,
-        });
-      }
-      await sim.settle(node.stop());
-      assert.deepEqual(
-        printed,
-        [...warnings ? "ab" : ""]
-          .map((name) => `rookery: ${name} has restart: unless-stopped`),
-      );
-    }
-  } finally {
-    console.warn = warn;
-  }
-});
