@@ -87,10 +87,13 @@ Deno.test("a node of another version learns this node's version, gets no chance 
     assert.ok(other.isClosed);
   }
   assert.deepEqual([refusals(a), nodesOf(a)], [{ other_version: 2 }, []]);
-  const kinds = a.events.flatMap((it) =>
-    it.type === "problem_started" ? [it.problem.kind] : []
+  const refused = a.events
+    .flatMap((it) => it.type === "problem_started" ? [it.problem] : [])
+    .find(({ kind }) => kind === "peer_refused");
+  assert.match(
+    JSON.stringify(refused),
+    /runs a release of Rookery with another protocol version/,
   );
-  assert.ok(kinds.includes("peer_refused"));
 });
 
 scenario(
