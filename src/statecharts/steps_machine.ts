@@ -21,8 +21,8 @@ interface Context {
 const machines = new WeakSet<object>();
 
 /**
- * Returns a machine that invokes `steps` under the name `type`. The invoke has no `onError`, so a function that keeps
- * throwing parks its actor once the attempts are used up.
+ * Returns a machine that invokes `steps` under the name `type`. The invoke has no `onError`, which would delete the
+ * function's journal. The agenda stores a failure instead, so that a retry can reopen it.
  */
 export function stepsMachine(
   type: string,

@@ -36,7 +36,7 @@ Deno.test({
   const booking = shown.node.actor("book", "7");
   await booking.create();
   await eventually(async () =>
-    assert.equal((await booking.waiting()).for, "operator")
+    assert.equal((await booking.waiting()).for, "nothing")
   );
   await using visit = await browser.visit(
     `${shown.loginAddress}#durable=book/7`,
@@ -50,7 +50,7 @@ Deno.test({
     "payattempt 1 of 1 failed, and the function went onno <b>money</b>Retry step",
     "releasedone",
   ]);
-  await page.locator(".film-bar.shown").getByText("parked").waitFor();
+  await page.locator(".film-bar.shown").getByText("failed").waitFor();
   assert.equal(await page.locator(".chart, .actor-card").count(), 0);
   assert.equal(await overflowPx(page), 0);
   await resize(page, 1_366, 768);
@@ -62,5 +62,5 @@ Deno.test({
   await page.locator(".film-bar").getByText("done").waitFor({
     state: "attached",
   });
-  await page.locator(".film-bar").getByText("parked").waitFor();
+  await page.locator(".film-bar").getByText("failed").waitFor();
 });

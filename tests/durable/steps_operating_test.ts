@@ -181,7 +181,7 @@ Deno.test("waiting() still answers if the steps can't be read, and a retry that 
   );
   hangs = true;
   const waiting = await shop.sim.settle(ship.waiting());
-  assert.deepEqual([waiting.for, waiting.steps], ["operator", undefined]);
+  assert.deepEqual([waiting.for, waiting.steps], ["nothing", undefined]);
   await assert.rejects(
     shop.sim.settle(ship.retry({ step: "a" })),
     /can't be read: that takes too long/,
@@ -347,13 +347,13 @@ Deno.test("durable why lists the steps, and durable retry repeats those that it 
     await using node = await start(false);
     await node.actor("ship", "1").create();
     await eventually(async () =>
-      assert.equal((await node.actor("ship", "1").waiting()).for, "operator")
+      assert.equal((await node.actor("ship", "1").waiting()).for, "nothing")
     );
   }
   const [text, ...lines] = (await run("why", "ship/1")).out.join("\n").split(
     "\n",
   );
-  assert.match(text!, /^Parked.*Incomplete$/);
+  assert.match(text!, /^Has failed: Incomplete/);
   assert.deepEqual(lines, [
     "",
     "STEP        STATUS         ATTEMPT  TIME  ERROR",

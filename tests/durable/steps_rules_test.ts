@@ -246,7 +246,7 @@ Deno.test("a step that has waited for the lease starts once that is renewed", as
 Deno.test("a refunded trip is booked again only if a parallel error is thrown unchanged, and after a warning", async () => {
   for (
     const [carMs, wraps, again, warning] of [
-      [1, false, "", /step \\"hotel\\" .* stays failed/],
+      [1, false, "", undefined],
       [500, true, "", undefined],
       [
         500,

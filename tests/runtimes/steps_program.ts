@@ -4,6 +4,7 @@
  *
  * - `die`: kills its own process in the last step.
  * - `finish`: continues the function, and prints its result.
+ * - `fail`: prints how functions end that throw at once, after a compensation, after a timer, and by mistake.
  * - `delete`: deletes a function with a branch that nobody awaits yet, and then leaves a rejection of its own unhandled.
  *
  * @module
@@ -49,6 +50,14 @@ const branched = fromSteps(async ({ step }) => {
   }
 });
 
+const failing = fromSteps<void, string>(async ({ input: way, step }) => {
+  if (way === "at once") throw new Error("sold out");
+  await step("pay", () => Promise.reject(new Error("declined")))
+    .catch(() => step("void", () => sleep(1)));
+  if (way === "after a timer") await sleep(1);
+  throw way === "by mistake" ? new TypeError("bug") : new Error("refunded");
+});
+
 const node = await startNode({
   topologies: {},
   durable: { store, lease_ms: 60_000 },
@@ -56,7 +65,18 @@ const node = await startNode({
 const options = { timeoutMs: 120_000 };
 node.host("trip", trip);
 node.host("branched", branched);
-if (task === "delete") {
+node.host("failing", failing, { work: { failing: { attempts: 1 } } });
+if (task === "fail") {
+  for (
+    const way of ["at once", "after a step", "after a timer", "by mistake"]
+  ) {
+    const actor = node.actor("failing", way);
+    await actor.create(way, options);
+    await actor.result(options)
+      .catch((error) => print(error.code ?? error.message));
+  }
+  await node.stop();
+} else if (task === "delete") {
   const actor = node.actor("branched", "1");
   await actor.create(undefined, options);
   await started.promise;

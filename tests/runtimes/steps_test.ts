@@ -13,7 +13,7 @@ const program = "tests/runtimes/steps_program";
 
 Deno.test({
   name:
-    "a function continues after a kill and unwinds after a deletion, on Deno, Node and Bun",
+    "a function continues after a kill, fails for good, and unwinds after a deletion, on Deno, Node and Bun",
   ignore: needs("postgres", "node22", "bun"),
 }, async () => {
   await using server = await PostgresServer.start();
@@ -57,6 +57,13 @@ Deno.test({
       [lines, end],
       [[killed.lines.at(-1), "result fast"], 0],
       err,
+    );
+
+    const failed = await run("fail");
+    assert.deepEqual(
+      [failed.lines, failed.end],
+      [["sold out", "refunded", "parked", "parked"], 0],
+      failed.err,
     );
 
     const deleted = await run("delete");

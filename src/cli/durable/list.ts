@@ -79,8 +79,9 @@ export async function list(
 }
 
 /** Whether there is nothing to say about what comes next. Operators must see waiting events and callers before a rollback. */
-function isIdle({ for: reason, postponed, owedReplies }: Waiting): boolean {
-  return ["nothing", "event"].includes(reason) && !postponed && !owedReplies;
+function isIdle(waiting: Waiting): boolean {
+  return ["nothing", "event"].includes(waiting.for) && !waiting.postponed &&
+    !waiting.owedReplies && !("error" in waiting);
 }
 
 /** In a list by time, `--after` has the time, a slash and the id. */

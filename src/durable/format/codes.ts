@@ -17,9 +17,17 @@ export const DELETED = "", LISTENED = "listened";
 /** The `value` of the unlisted row of a saved key that still has its first state. Its status is `deleted` too. */
 export const UNCHANGED = "unchanged";
 
+/** The `value` of a hosted function that has failed for good. Its stored machine stays in the state `running`. */
+export const FAILED = "failed";
+
 /** Whether an actor has failed too often, and waits for an operator. */
 export function isParked(failures: Failures | undefined): boolean {
-  return failures?.retryAtMs === null;
+  return failures?.retryAtMs === null && !failures.isEnd;
+}
+
+/** Whether a hosted function has failed for good. Its row is `done`, in the state `FAILED`, until `retry()` reopens it. */
+export function hasFailed(failures: Failures | undefined): boolean {
+  return failures?.retryAtMs === null && failures.isEnd === true;
 }
 
 /** Whether `retry()` was called, and the actor has yet to act on that. */

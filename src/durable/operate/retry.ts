@@ -9,6 +9,8 @@ import type { Append, DurableStore, StoredActor } from "../../ports/store.ts";
 import { isParked, isRetried, retried } from "../format/codes.ts";
 import { TRYING } from "../../statecharts/failures.ts";
 import type { FreeActor } from "../../ports/coordination.ts";
+import { retryRefusal } from "../format/relatives.ts";
+import { StepRefused } from "../steps/named_retry.ts";
 import { crashPauseMs, isHeldBack } from "../actor/crashes.ts";
 
 /** Actors that a search reads at once. */
@@ -68,7 +70,12 @@ export async function findHeldBack(
   return found;
 }
 
-/** Returns what makes an actor due at once; undefined unless it is parked, or waits for another attempt or after crashes. `steps` and `accept` are as in `retry()`. */
+/**
+ * Returns what makes an actor due at once; undefined unless it has failed, is parked, or waits for another attempt or after
+ * crashes. `steps` and `accept` are as in `retry()`.
+ *
+ * @throws {StepRefused} For a child that has failed.
+ */
 export function retryOf(
   id: string,
   stored: StoredActor,
@@ -77,7 +84,8 @@ export function retryOf(
   accept?: string,
 ): Append | undefined {
   const { machine, bookkeeping } = JSON.parse(stored.state) as Parsed;
-  const before = bookkeeping.failures;
+  const before = bookkeeping.failures, refusal = retryRefusal(bookkeeping);
+  if (refusal) throw new StepRefused(refusal);
   const hasFailed = before && before.retryAtMs !== TRYING &&
     (!isRetried(before) || steps || accept !== undefined);
   const crashes = heldBackBy(stored, bookkeeping, wallMs);

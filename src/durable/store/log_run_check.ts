@@ -1,13 +1,13 @@
 /**
  * Compares the record of a log's run with the state of its actor.
  *
- * The record lacks two things: that the actor is parked, and what a replica without `pipedBy` has done to the run. Only
+ * The record lacks two things: that the actor is parked or has failed, and what a replica without `pipedBy` has done to the run. Only
  * the state shows them, so it is read once for each `seq` that followers meet.
  *
  * @module
  */
 import type { DurableStore } from "../../ports/store.ts";
-import { isParked } from "../format/codes.ts";
+import { hasFailed, isParked } from "../format/codes.ts";
 import type { LogPage, LogQuery } from "../format/logs.ts";
 import { parseRecord } from "../format/record.ts";
 import { childrenIn, hasEnded } from "../../statecharts/stored_machine.ts";
@@ -24,7 +24,7 @@ interface Seen {
 
 interface SeenRun {
   readonly id: string;
-  readonly problem: "parked" | "unrecorded" | undefined;
+  readonly problem: "parked" | "failed" | "unrecorded" | undefined;
 }
 
 export class RunCheck {
@@ -90,6 +90,8 @@ export class RunCheck {
         ? "unrecorded"
         : !run.hasEnded && isParked(bookkeeping!.failures)
         ? "parked"
+        : hasFailed(bookkeeping!.failures)
+        ? "failed"
         : undefined;
       runs.set(run.log, { id: run.id, problem });
     }

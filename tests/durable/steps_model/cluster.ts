@@ -29,7 +29,7 @@ export class Cluster {
   readonly replicas: Replica[] = [];
   /** The warnings of all replicas. */
   readonly warnings: string[] = [];
-  /** That of the latest append. */
+  /** That of the latest append, or `failed`. */
   status = "absent";
   readonly counts = { reads: 0, writes: 0, timers: 0 };
   /** Called after each write. */
@@ -84,7 +84,8 @@ export class Cluster {
       if (method === "readLogs") this.counts.reads++;
       const result = await call();
       if (method === "append" && (result as boolean[])[0]) {
-        this.status = (given[0] as Append[])[0]!.status;
+        const { status, value } = (given[0] as Append[])[0]!;
+        this.status = value === "failed" ? value : status;
       }
       if (writes) {
         this.counts.writes++;

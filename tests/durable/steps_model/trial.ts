@@ -1,5 +1,5 @@
 /**
- * Runs one random program to its end. Faults interrupt it, and an operator retries it whenever it is parked.
+ * Runs one random program to its end. Faults interrupt it, and an operator retries it whenever it is parked or has failed.
  *
  * @module
  */
@@ -125,7 +125,8 @@ export class Trial implements Stage {
       "it hangs",
     );
     if (!this.#fault) {
-      return cluster.status === "parked" && await this.#operate();
+      return ["parked", "failed"].includes(cluster.status) &&
+        await this.#operate();
     }
     if (this.#fault === "delete") {
       await sim.settle(this.#actor.delete());

@@ -24,7 +24,8 @@ export function Changes({ actor, onChange }: ChangeProps): JSX.Element | null {
   const { id, status, waiting } = actor;
   if (waiting?.for === "store") return null;
   const canRetry = status === "parked" || waiting?.for === "retry" ||
-    waiting?.crashes !== undefined;
+    waiting?.crashes !== undefined ||
+    waiting?.for === "nothing" && waiting.error !== undefined;
   const change = async (what: "retry" | "delete") => {
     isAsking.value = false;
     const done = await askForDurable(node.peek(), { what, id });

@@ -74,6 +74,8 @@ export function Key(
 }
 
 export function isTroubled({ status, reason, waiting }: DurableActor): boolean {
+  // A function that has failed has a reason too, but it is finished.
+  if (waiting?.for === "nothing" && waiting.error !== undefined) return false;
   return status === "parked" || reason !== undefined ||
     waiting?.for === "node" || waiting?.stuck !== undefined;
 }
@@ -111,7 +113,7 @@ function listedText(actor: DurableActor): string {
     return `${stuck.error ?? stuck.text} · held up by ${stuck.path.at(-1)}`;
   }
   if (isNarrow.value) return briefText(actor);
-  return reason === undefined || !waiting
+  return reason === undefined || !waiting || waiting.for === "nothing"
     ? waitingText(actor)
     : `${reason} · ${waiting.text.replace(`: ${reason}`, "")}`;
 }

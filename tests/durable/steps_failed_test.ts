@@ -1,0 +1,191 @@
+/**
+ * What shows or uses the end of a hosted function that has failed. `steps_failed_trial_test.ts` states the rule.
+ *
+ * @module
+ */
+import assert from "node:assert/strict";
+import { problemsOf } from "rookery";
+import { fromDurable, fromSteps, logOf } from "rookery/durable";
+import { assign, createMachine, toPromise } from "xstate";
+import { Replicas } from "./replicas.ts";
+import { Shop } from "./steps_shop.ts";
+
+const declined = { message: "Card declined", code: "declined" };
+
+function saga(error: unknown = Object.assign(new Error(), declined)): Shop {
+  return new Shop(async ({ step }) => {
+    try {
+      await step("pay", () => Promise.reject(error), { attempts: 1 });
+    } catch (thrown) {
+      await step("void", () => {});
+      throw thrown;
+    }
+  });
+}
+
+Deno.test("a function that has compensated fails at once, and pages nobody", async () => {
+  await using shop = saga();
+  const node = await shop.open({ attempts: Infinity }), { sim } = shop;
+  const failed = () => sim.settle(node.list("ship", { state: "failed" }));
+  assert.deepEqual((await failed()).actors, []);
+  const ship = await shop.create(node), startMs = sim.clock.nowMs();
+  await assert.rejects(sim.settle(ship.result()), declined);
+  assert(sim.clock.nowMs() - startMs < 1_000);
+  await assert.rejects(sim.settle(toPromise(ship.ref)), declined);
+
+  const { status, value, error } = Object(await sim.settle(ship.snapshot()));
+  assert.deepEqual([status, value, error.code], [
+    "error",
+    "failed",
+    "declined",
+  ]);
+  await assert.rejects(sim.settle(ship.ask({ type: "go" })), {
+    code: "exit",
+  });
+  const waiting = await sim.settle(ship.waiting());
+  assert.equal(waiting.for, "nothing");
+  assert.match(waiting.text, /^Has failed: Card declined. The step "pay"/);
+  const [row] = (await failed()).actors;
+  assert.deepEqual([row!.status, row!.state], ["done", "failed"]);
+  const [last] = await shop.store.history("ship/1", { limit: 1 });
+  assert.deepEqual([last!.value, JSON.parse(last!.event).type], [
+    "failed",
+    "rookery.failed",
+  ]);
+
+  await sim.advanceAsync(20 * 60_000);
+  assert.deepEqual(await sim.settle(problemsOf(node)), []);
+  const types = shop.events.map(({ type }) => type);
+  assert.deepEqual(types.filter((it) => /crash|susp|warn/.test(it)), []);
+});
+
+Deno.test("result() rejects with any value that the function has thrown", async () => {
+  for (const thrown of ["no", { code: 402 }, null, undefined]) {
+    await using shop = new Shop(() => Promise.reject(thrown));
+    const ship = await shop.create(await shop.open());
+    assert.deepEqual(
+      await shop.sim.settle(Promise.allSettled([ship.result()])),
+      [
+        { status: "rejected", reason: thrown },
+      ],
+    );
+  }
+});
+
+Deno.test("an error that is too large to store is replaced by its reason", async () => {
+  const large = Object.assign(new Error("No"), { body: "x".repeat(300_000) });
+  await using shop = new Shop(() => Promise.reject(large));
+  const ship = await shop.create(await shop.open());
+  await assert.rejects(shop.sim.settle(ship.result()), { message: "No" });
+  assert((await shop.store.load("ship/1"))!.state.length < 10_000);
+});
+
+Deno.test("a bug parks the function, also after its compensation", async () => {
+  for (const Bug of [TypeError, ReferenceError]) {
+    await using shop = saga(new Bug("no price"));
+    const ship = await shop.create(await shop.open({ attempts: 1 }));
+    await assert.rejects(shop.sim.settle(ship.result()), {
+      code: "parked",
+      message: /ship\/1 .* parked: .*no price/,
+    });
+    assert.equal(shop.reported("actor_crashed").length, 1);
+  }
+});
+
+Deno.test("a result that can't be stored parks the function, also after its compensation", async () => {
+  await using shop = new Shop(({ step }) =>
+    step("large", () => "x".repeat(5_000_000)).finally(() =>
+      step("undo", () => {})
+    )
+  );
+  const ship = await shop.create(await shop.open());
+  await assert.rejects(shop.sim.settle(ship.result()), { code: "parked" });
+});
+
+Deno.test("result() of a machine rejects once it is parked, and waits again after a retry", async () => {
+  await using shop = new Replicas();
+  const node = await shop.start(), { sim } = shop;
+  let hasBug = true;
+  const check = assign(() => hasBug ? assert.fail("no bank") : {});
+  node.host(
+    "order",
+    createMachine({
+      initial: "open",
+      states: {
+        open: { after: { 10: { target: "paid", actions: check } } },
+        paid: { type: "final" },
+      },
+      output: 7,
+    }),
+  );
+  const order = node.actor("order", "1");
+  await sim.settle(order.create());
+  const waited = assert.rejects(order.result(), { code: "parked" });
+  await sim.advanceAsync(20 * 60_000);
+  await sim.settle(waited);
+  hasBug = false;
+  await sim.settle(order.retry());
+  assert.equal(await sim.settle(order.result()), 7);
+});
+
+Deno.test("deleteDoneAfterMs deletes a function that has failed, with its steps", async () => {
+  await using shop = saga();
+  const node = await shop.start();
+  node.host("ship", shop.logic, { deleteDoneAfterMs: 120_000 });
+  const ship = await shop.create(node, "ship", 1_000);
+  const outcomes = await shop.outcomes("ship/1");
+  assert(await outcomes() > 0);
+  await shop.sim.advanceAsync(240_000);
+  await assert.rejects(shop.sim.settle(ship.result()), { code: "noproc" });
+  assert.equal(await outcomes(), 0);
+});
+
+Deno.test("the parent of a function that has failed gets its error", async () => {
+  await using shop = saga();
+  const node = await shop.open(), { sim } = shop;
+  const parent = (onError: object) =>
+    createMachine({
+      initial: "booking",
+      states: {
+        booking: { invoke: { src: fromDurable("ship"), ...onError } },
+        failed: { type: "final" },
+      },
+      output: ({ context }) => context.code,
+    });
+  const actions = assign(({ event }) => ({ code: event.error.code }));
+  node.host("careful", parent({ onError: { target: "failed", actions } }));
+  node.host("careless", parent({}));
+  const careful = await shop.create(node, "careful", 5_000);
+  assert.equal(await sim.settle(careful.result()), "declined");
+  assert.deepEqual(await shop.store.list({ type: "ship", limit: 9 }), []);
+
+  const careless = await shop.create(node, "careless", 20 * 60_000);
+  await assert.rejects(sim.settle(careless.result()), {
+    code: "parked",
+    message: /Card declined/,
+  });
+  const [child] = await shop.store.list({ type: "ship", limit: 9 });
+  await assert.rejects(
+    sim.settle(node.actor("ship", child!.id.slice("ship/".length)).retry()),
+    /Handle it with onError in careless\/1/,
+  );
+});
+
+Deno.test("a loop over the log of a function ends when that fails", async () => {
+  await using shop = new Replicas();
+  const node = await shop.start(), { sim } = shop;
+  const talk = fromSteps(async ({ step, self }) => {
+    await step("say", async () => {
+      await logOf(self, "words").pipe(["hello"]);
+      await new Promise<void>((done) => sim.clock.setTimeout(done, 1_000));
+    });
+    throw new Error("Censored");
+  });
+  node.host("talk", talk, { logs: { words: { pipedBy: "talk" } } });
+  const actor = node.actor("talk", "1");
+  await sim.settle(actor.create());
+  await assert.rejects(
+    sim.settle(Array.fromAsync(actor.log("words").follow({ untilEnd: true }))),
+    { code: "failed" },
+  );
+});
