@@ -5,8 +5,12 @@
  */
 import assert from "node:assert/strict";
 import { problemsOf } from "rookery";
+import { connect } from "rookery/client";
 import { fromDurable, fromSteps, logOf } from "rookery/durable";
+import { serve } from "rookery/serve";
 import { assign, createMachine, toPromise } from "xstate";
+import { Run } from "../../src/explore/run.ts";
+import { testOf } from "../explore/shop.ts";
 import { Replicas } from "./replicas.ts";
 import { Shop } from "./steps_shop.ts";
 
@@ -188,4 +192,37 @@ Deno.test("a loop over the log of a function ends when that fails", async () => 
     sim.settle(Array.fromAsync(actor.log("words").follow({ untilEnd: true }))),
     { code: "failed" },
   );
+});
+
+Deno.test("a client learns that a function has failed, but not why", async () => {
+  await using shop = saga();
+  const node = await shop.open(), { sim } = shop;
+  await shop.create(node, "ship", 1_000);
+  const ship = { events: [], authorize: () => true, view: () => ({}) };
+  const api = serve(node, { ship }, {
+    identify: () => "ann",
+    clock: sim.clock,
+  });
+  const client = connect("http://localhost/api", {
+    fetch: (url, init) => api(new Request(url, init)),
+    clock: sim.clock,
+  });
+  const seen = await sim.settle(Object(client).actor("ship", "1").snapshot());
+  assert.equal(Object(seen).status, "error");
+  assert.doesNotMatch(JSON.stringify(seen), /declined/);
+});
+
+Deno.test("explore takes a bug in a function for a fault, but not a failure", async () => {
+  for (const Thrown of [Error, TypeError]) {
+    const trip = fromSteps(() => Promise.reject(new Thrown("Sold out")));
+    const test = testOf(
+      (node) => node.host("trip", trip, { work: { trip: { attempts: 1 } } }),
+      async ({ request, eventually }) => {
+        await request((node) => node.actor("trip", "1").create());
+        await eventually(() => {});
+      },
+    );
+    const run = await new Run({ seed: 1, faults: [] }, 120_000).play(test);
+    assert.equal(run.failure !== undefined, Thrown === TypeError);
+  }
 });
