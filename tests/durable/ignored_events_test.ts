@@ -49,8 +49,8 @@ const relay = createMachine({
   on: {
     pass: {
       actions: sendTo(
-        ({ event }) => refTo(event.to, "1"),
-        ({ event }) => event.event,
+        ({ event }) => refTo(Object(event).to, "1"),
+        ({ event }) => Object(event).event,
       ),
     },
   },

@@ -188,10 +188,8 @@ Deno.test("a loop over the log of a function ends when that fails", async () => 
   node.host("talk", talk, { logs: { words: { pipedBy: "talk" } } });
   const actor = node.actor("talk", "1");
   await sim.settle(actor.create());
-  await assert.rejects(
-    sim.settle(Array.fromAsync(actor.log("words").follow({ untilEnd: true }))),
-    { code: "failed" },
-  );
+  const words = Object(actor).log("words").follow({ untilEnd: true });
+  await assert.rejects(sim.settle(Array.fromAsync(words)), { code: "failed" });
 });
 
 Deno.test("a client learns that a function has failed, but not why", async () => {

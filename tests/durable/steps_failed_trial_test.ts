@@ -108,7 +108,7 @@ scenario(
     const late = () => Promise.all(keys.map((key) => endOf(mortal, key)));
     assert.deepEqual(await sim.settle(late()), expected);
     await sim.advanceAsync(60_000);
-    assert.deepEqual(ran, []);
+    assert.equal(ran.join(), "");
     const rows = await store.list({ type: "trip", limit: 100 });
     // Only the further attempts of steps may be reported.
     const reported = [
