@@ -37,16 +37,31 @@ export function reviewReplies(child: object, state: unknown): void {
 }
 
 function repliesIn(state: unknown, valuesMax: number): ReadonlySet<object> {
-  const replies = new Set<object>(), values = new Set([state]);
+  const all = functionsIn(state, valuesMax, true);
+  return new Set(all.filter((each) => REQUEST in each));
+}
+
+/** Searches so many values. With `entersActors`, also the states of the XState actors that still run. */
+export function functionsIn(
+  state: unknown,
+  valuesMax: number,
+  entersActors: boolean,
+): readonly object[] {
+  const functions: object[] = [], values = new Set([state]);
   for (const value of values) {
-    if (typeof value === "function" && REQUEST in value) replies.add(value);
+    if (typeof value === "function") functions.push(value);
     if (typeof value !== "object" || value === null) continue;
-    for (const part of partsOf(value)) {
-      if (--valuesMax < 0) break;
-      if (part === Object(part)) values.add(part);
+    try {
+      if (!entersActors && "_processingStatus" in value) continue;
+      for (const part of partsOf(value)) {
+        if (--valuesMax < 0) break;
+        if (part === Object(part)) values.add(part);
+      }
+    } catch {
+      // A proxy can throw on any access. Then the program can't reach a reply through it either.
     }
   }
-  return replies;
+  return functions;
 }
 
 /** Runs no getter of the program. Of an XState actor, only the state counts, and only while it runs. */

@@ -775,6 +775,20 @@ testKinds(
   },
 );
 
+testKinds(
+  kinds,
+  "a custom action that takes a reply gets its caller no snapshot",
+  async (cluster) => {
+    const { actor } = await cluster.run(
+      on({ get: does(({ event }: Step) => event.reply) })(),
+    );
+    // Only a durable actor knows that no closure will answer.
+    const code = cluster.kind === "durable" ? "unanswered" : "timeout";
+    const asked = [actor.ask({ type: "get" }), actor.ask({ type: "get" })];
+    assert.deepEqual(await cluster.outcomes(asked), [code, code]);
+  },
+);
+
 testKinds(kinds, "an event that was sent has no reply", async (cluster) => {
   const note = change(({ context, event }) => ({
     log: [...context.log, typeof event.reply],

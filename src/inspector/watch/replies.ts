@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { functionsIn } from "../../otp/dropped_replies.ts";
 import { requestIn } from "../../protocol/messaging/pending_request.ts";
 
 /** The most values of a context that are searched for replies. It is searched for each frame. */
@@ -23,34 +24,7 @@ export function storedReply(isOpen: boolean): object {
   return reply;
 }
 
-/** Counts the replies in a context whose callers wait. It calls no getter, and looks only into plain data. */
+/** Counts the replies in a context whose callers wait. It calls no getter. */
 export function owedIn(context: unknown): number {
-  const found = new Set<unknown>([context]);
-  let owed = 0, left = valuesMax;
-  for (const value of found) {
-    if (typeof value === "function" && isOwed(value)) owed++;
-    if (typeof value !== "object" || value === null) continue;
-    for (const part of partsOf(value)) {
-      if (left-- <= 0) break;
-      found.add(part);
-    }
-  }
-  return owed;
-}
-
-function* partsOf(value: object): Generator<unknown, void, void> {
-  try {
-    if (value instanceof Map || value instanceof Set) {
-      return yield* value.values();
-    }
-    const isRecord = Object.getPrototypeOf(value) === Object.prototype;
-    if (!isRecord && !Array.isArray(value)) return;
-    for (
-      const key of Array.isArray(value) ? value.keys() : Object.keys(value)
-    ) {
-      yield Object.getOwnPropertyDescriptor(value, key)?.value;
-    }
-  } catch {
-    // A proxy can throw on any access. The context then shows it as unreadable.
-  }
+  return functionsIn(context, valuesMax, false).filter(isOwed).length;
 }
