@@ -1,5 +1,5 @@
 /**
- * Notices when a child machine ends with the last copy of a `reply` in its state, so that its caller needn't wait for the timeout.
+ * Notices when a child ends with the last copy of a `reply` in its state, so that its caller needn't wait for the timeout.
  *
  * A durable actor finds each dropped `reply` when it stores its state. The other kinds may also answer from a closure, so
  * nothing is concluded from a step that only overwrites one.
@@ -18,7 +18,7 @@ interface Actor {
   readonly _snapshot: { readonly status: string };
 }
 
-/** Call it with the context of a child that has ended, and with each event that has waited there. */
+/** Call it with the context or input of a child that has ended, and with each event that has waited there. */
 export function reviewReplies(child: object, state: unknown): void {
   const replies = repliesIn(state, VALUES_MAX);
   if (replies.size === 0) return;

@@ -40,6 +40,8 @@ interface Case {
   readonly log?: readonly unknown[];
   /** What the node reports as a failure. Default: nothing. */
   readonly reported?: RegExp;
+  /** Whether a child fails. A named actor reports that even if it handles the error. */
+  readonly failsChild?: true;
 }
 
 function on(
@@ -77,9 +79,10 @@ function parentOf(
   child: AnyStateMachine,
   types: readonly string[],
   more: object = {},
+  systemId: string = "child",
 ): () => AnyStateMachine {
   const forwards = types.map((type) => [type, does(forwardTo("child"))]);
-  const invoke = { id: "child", src: "child", systemId: "child" };
+  const invoke = { id: "child", src: "child", systemId };
   return () =>
     machineOf({
       initial: "open",
@@ -635,6 +638,64 @@ const cases: Record<string, Case> = {
     log: [1],
     reported: /bug/,
   },
+  "an ask rejects when the grandchild that has its reply is stopped": {
+    machine: parentOf(
+      parentOf(machineOf({ on: { find: does(keep) } }), ["find"], {}, "part")(),
+      ["find"],
+    ),
+    asks: ["find", "close"],
+    outcomes: ["unanswered", []],
+  },
+  "an ask rejects when the child that has its reply finishes": {
+    machine: parentOf(
+      machineOf({
+        initial: "open",
+        states: { open: {}, over: { type: "final" } },
+        on: { find: does(keep), quit: ".over" },
+      }),
+      ["find", "quit"],
+    ),
+    asks: ["find", "quit"],
+    outcomes: ["unanswered", []],
+  },
+  "an ask rejects when the child that has its reply crashes": {
+    machine: on({ "*": does(forwardTo("child")) }, {
+      invoke: { id: "child", src: "child", onError: does(logs(() => "error")) },
+    }, {
+      child: machineOf({
+        on: { find: does(keep), fail: does(change(refuse)) },
+      }),
+    }),
+    asks: ["find", "fail"],
+    outcomes: ["unanswered", ["error"]],
+    failsChild: true,
+  },
+  "an ask rejects when the promise that has its reply settles without an answer":
+    {
+      machine: on({ find: ".busy" }, {
+        initial: "idle",
+        states: {
+          idle: {},
+          busy: {
+            invoke: {
+              src: "work",
+              input: ({ event }: Step) => ({ n: event.n, caller: event.reply }),
+              onDone: "idle",
+              onError: "idle",
+            },
+          },
+        },
+      }, {
+        work: fromPromise(async ({ input }: { input: Step["event"] }) => {
+          const n = await input.n;
+          if (n === 2) refuse();
+          if (n === 3) input.caller("found");
+        }),
+      }),
+      asks: ["find", "find", "find"],
+      outcomes: ["unanswered", "unanswered", "found"],
+      failsChild: true,
+    },
   "a child that forgets its reply makes the ask reject": {
     machine: parentOf(
       machineOf({
@@ -697,7 +758,10 @@ for (const [sentence, each] of Object.entries(cases)) {
         /crashed|listener_failed|refused/.test(type)
       );
       if (each.reported) assert.match(JSON.stringify(failures), each.reported);
-      else assert.deepEqual(failures, []);
+      else {
+        const expected = each.failsChild && cluster.kind === "named" ? 1 : 0;
+        assert.equal(failures.length, expected, JSON.stringify(failures));
+      }
     });
   }
 }
