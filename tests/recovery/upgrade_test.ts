@@ -88,7 +88,8 @@ async function untilOutboxes(
   counts: Readonly<Record<string, number>>,
 ): Promise<void> {
   await using store = storeAt(source);
-  await store.open();
+  // A migration would lock the old node out.
+  await store.openExisting();
   await eventually(async () => {
     for (const [type, count] of Object.entries(counts)) {
       const [actor] = await store.list({ type, limit: 1 });
