@@ -26,6 +26,12 @@ export async function killNodes(
   const nodes = await Promise.all([start(), start(), start()]);
   const result = await actors.check(host, seconds, async () => {
     const endMs = performance.now() + seconds * 1_000;
+    // A loaded machine has time for only one kill, and any given node may have no actors. So begin with one that runs work.
+    const working = await Promise.any(nodes.map(async (node, index) => {
+      await node.waitFor(/^working/);
+      return index;
+    }));
+    nodes.unshift(...nodes.splice(working, 1));
     for (let count = 1; performance.now() < endMs; count++) {
       await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
       if (crashStore && count % 3 === 0) await crashStore();
