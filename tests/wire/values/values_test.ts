@@ -100,7 +100,7 @@ Deno.test("what can't be sent is an error that names the path", () => {
       { by: new User() },
       /Cannot send by: it is an instance of User\. Use a plain object/,
     ],
-    [{ at: new URL("http://a.example") }, /instance of URL/],
+    [{ at: new URLSearchParams("a=1") }, /instance of URLSearchParams/],
     [deep, /nested more than 500 deep/],
     [() => 1, /Cannot send this value/],
   ];

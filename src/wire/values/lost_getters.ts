@@ -1,0 +1,52 @@
+/**
+ * What arrives of an unregistered instance whose class has getters. Its public fields are there, and each getter throws,
+ * since `undefined` would pass for a value.
+ *
+ * @module
+ */
+
+/** The path of the instance in the value that has lost it, and the names of its getters. */
+export type Lost = readonly [path: string, names: readonly string[]];
+
+/** Unlike a plain object, it keeps its getters when it is sent on or stored. */
+export class Incomplete {
+  readonly #lost: Lost;
+
+  constructor(lost: Lost) {
+    const [path, names] = this.#lost = lost;
+    for (const name of names) {
+      const get = (): never => {
+        throw new TypeError(
+          `Cannot read ${path}.${name}: it is a getter of a class that can't be sent. Use a plain object, or registerClass()`,
+        );
+      };
+      Object.defineProperty(this, name, { get });
+    }
+  }
+
+  static lostOf(value: object): Lost | undefined {
+    return #lost in value ? value.#lost : undefined;
+  }
+}
+
+/** The getters of an instance's class and its superclasses, unless a public field hides them. */
+export function gettersOf(instance: object): readonly string[] {
+  return gettersIn(Object.getPrototypeOf(instance))
+    .filter((name) => !Object.hasOwn(instance, name));
+}
+
+const known = new WeakMap<object, readonly string[]>();
+
+function gettersIn(prototype: object | null): readonly string[] {
+  if (!prototype) return [];
+  let names = known.get(prototype);
+  if (names) return names;
+  const own = Object.entries(Object.getOwnPropertyDescriptors(prototype))
+    .filter(([name, { get }]) => get && name !== "__proto__")
+    .map(([name]) => name);
+  names = [
+    ...new Set([...own, ...gettersIn(Object.getPrototypeOf(prototype))]),
+  ];
+  known.set(prototype, names);
+  return names;
+}
