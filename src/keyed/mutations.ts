@@ -1,29 +1,29 @@
 /**
- * Warns of a context that an event changes in place, if that does harm. XState makes a new snapshot only for `assign` or
- * another state, and gives all actors of a machine the same objects unless its `context` is a function.
+ * Warns of a context that an event changes in place, so that subscribers miss the change. XState makes a new snapshot only for
+ * `assign` or another state.
  *
  * It takes samples, so that its cost grows neither with the events nor with the state.
  *
  * @module
  */
-import type { AnyStateMachine } from "xstate";
-import { hasChanged, sampleOf } from "../processes/context_sample.ts";
+import { isObject } from "../wire/patch.ts";
+import { hasPlainPrototype } from "../wire/values/encode.ts";
 import type { Warnings } from "./warnings.ts";
 
 /** Limit of the types of events, which callers can make up. */
 const TYPES_MAX = 256;
+
+const VALUES_MAX = 2_000;
 
 interface Actor {
   snapshot(): { readonly context?: unknown };
 }
 
 export class Mutations {
-  readonly #machine: AnyStateMachine;
   readonly #warnings: Warnings;
   readonly #counts = new Map<string, number>();
 
-  constructor(machine: AnyStateMachine, warnings: Warnings) {
-    this.#machine = machine;
+  constructor(warnings: Warnings) {
     this.#warnings = warnings;
   }
 
@@ -38,12 +38,46 @@ export class Mutations {
   /** Call it before a step, and its result afterwards. */
   watch(id: string, actor: Actor): () => void {
     const snapshot = actor.snapshot(), own = sampleOf(snapshot.context);
-    const shared = sampleOf(this.#machine.config.context);
     return () => {
-      if (hasChanged(shared)) this.#warnings.uses(id, "sharedContext");
       if (actor.snapshot() === snapshot && hasChanged(own)) {
         this.#warnings.uses(id, "mutation");
       }
     };
+  }
+}
+
+/** Returns the value and its parts, breadth first. */
+function sampleOf(root: unknown): readonly unknown[] {
+  const values = [root];
+  for (const value of values) {
+    if (!isObject(value)) continue;
+    for (const part of partsOf(value)) {
+      if (values.push(part) >= VALUES_MAX) return values;
+    }
+  }
+  return values;
+}
+
+function hasChanged(sample: readonly unknown[]): boolean {
+  const now = sampleOf(sample[0]);
+  return now.length !== sample.length ||
+    now.some((value, at) => !Object.is(value, sample[at]));
+}
+
+/** Runs no getters. Leaves out actors, which change by themselves, and requests, which notice who reads them. */
+function* partsOf(value: object): Generator<unknown, void, void> {
+  if (value instanceof Date) yield value.getTime();
+  else if (Array.isArray(value)) {
+    yield value.length;
+    yield* value;
+  } else if (value instanceof Map || value instanceof Set) {
+    yield value.size;
+    for (const entry of value.entries()) yield* entry;
+  } else if (hasPlainPrototype(value)) {
+    if ("send" in value || "type" in value && "reply" in value) return;
+    for (const key of Object.keys(value)) {
+      yield key;
+      yield Object.getOwnPropertyDescriptor(value, key)?.value;
+    }
   }
 }

@@ -34,7 +34,7 @@ async function warningsOf(
   return all.seen("state_warning").map(({ message }) => message).join("\n");
 }
 
-Deno.test("a change in place causes one warning if subscribers miss it, or if other keys get it", async () => {
+Deno.test("a change in place causes one warning if subscribers miss it", async () => {
   for (const [at, change] of changes.entries()) {
     const options = at % 2 ? saved : { store: false };
     const edit = ({ context, event }: any) => {
@@ -42,10 +42,7 @@ Deno.test("a change in place causes one warning if subscribers miss it, or if ot
       return {};
     };
     assert.match(await warningsOf(first, edit, options), /^.*subscribers.*$/);
-    assert.match(
-      await warningsOf(first(), assign(edit), options),
-      /^.*all keys.*$/,
-    );
+    assert.equal(await warningsOf(first(), assign(edit), options), "");
     assert.equal(await warningsOf(first, assign(edit), options), "");
   }
 });
@@ -73,35 +70,4 @@ Deno.test("a saved key keeps what an async action changes in place after an awai
   await all.ask(node, "1", { type: "edit" });
   await all.pass(3_600);
   assert.deepEqual(await all.storedOf("1"), { n: 1 });
-});
-
-Deno.test("a durable type warns once when a key starts with what another has changed in place", async () => {
-  const warnedKeys = async (
-    context: any,
-    change: any,
-    culprit: number,
-    keys: number,
-  ) => {
-    await using all = new SavingNodes();
-    const node = await all.withStore({ distribution: undefined });
-    const actions = assign(({ context, event }: any) => {
-      if (event.n === culprit) change(context);
-      return {};
-    });
-    node.host("room", createMachine({ context, on: { edit: { actions } } }));
-    for (let n = 1; n <= keys; n++) {
-      await all.ask(node, `${n}`, { type: "edit", n });
-    }
-    return all.seen("store_warning").map(({ message }) =>
-      message.replace(/: .*all keys.*/, "")
-    );
-  };
-  for (const change of changes) {
-    assert.deepEqual(await warnedKeys(first(), change, 2, 4), ["room/3"]);
-  }
-  assert.deepEqual(await warnedKeys(first(), changes[0], 70, 130), [
-    "room/128",
-  ]);
-  assert.deepEqual(await warnedKeys(first, changes[0], 2, 4), []);
-  assert.deepEqual(await warnedKeys(first(), () => {}, 2, 4), []);
 });
