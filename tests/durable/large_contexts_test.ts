@@ -9,7 +9,7 @@ Deno.test("one undefined doesn't make a durable actor write its rows piece by pi
   const rows = Array.from({ length: 300 }, (_, id) => ({ id, tags: ["new"] }));
   const order = createMachine({
     id: "order",
-    context: { edits: 0, rows, coupon: undefined },
+    context: () => ({ edits: 0, rows, coupon: undefined }),
     on: {
       edit: { actions: assign({ edits: ({ context }) => context.edits + 1 }) },
     },

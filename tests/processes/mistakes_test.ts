@@ -334,7 +334,6 @@ const handedOver: Record<string, (it: any) => unknown> = {
   },
   "a reducer's first state": ({ node }) =>
     node.spawn("other", x.fromTransition(() => 0, rejects)),
-  "a predicate": ({ actor }) => actor.waitFor(rejects),
   "an observer of a reference": ({ actor }) => actor.ref.subscribe(rejects),
   "a port": ({ node }) => {
     node.spawn(

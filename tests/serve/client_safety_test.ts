@@ -145,7 +145,10 @@ for (const [how, mistake] of Object.entries(mistakes)) {
     await server.next();
     assert.deepEqual(
       reported,
-      new Set([...names, "connection", "listener", "log", "predicate"]),
+      new Set([...names, "connection", "listener", "log", "predicate"]
+        .concat(
+          how === "rejects" ? "The predicate of waitFor can't be async" : [],
+        )),
     );
   });
 

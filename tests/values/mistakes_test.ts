@@ -135,3 +135,16 @@ testKinds(
     assert.deepEqual(cluster.dropped, ["noproc"]);
   },
 );
+
+testKinds(kinds, "waitFor refuses an async predicate", async (cluster) => {
+  const { caller } = await cluster.run(createMachine({}));
+  const handle: any = cluster.kind === "named"
+    ? caller.actor("desk")
+    : caller.actor("desk", "1");
+  for (const predicate of [later, () => Promise.reject(new Error("lost"))]) {
+    await assert.rejects(cluster.settle(handle.waitFor(predicate)), {
+      name: "TypeError",
+      message: /can't be async/,
+    });
+  }
+});

@@ -1,5 +1,7 @@
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
+import { reply } from "rookery";
+import { fromSteps } from "rookery/durable";
 import { assign, createMachine } from "xstate";
 import { kinds, testKinds } from "../postpone/cluster.ts";
 
@@ -50,5 +52,64 @@ testKinds(
         assert.deepEqual(structuredClone(each), { currency: "EUR" });
       }
     }
+  },
+);
+
+const order = createMachine({
+  context: ({ spawn }) => ({ at: new Date(5), child: spawn(keeper) }),
+  initial: "open",
+  states: { open: { tags: "payable" } },
+});
+
+function assertIsOrder(snapshot: any): void {
+  assert(snapshot.matches("open") && snapshot.hasTag("payable"));
+  assert.deepEqual(snapshot.context.at, new Date(5));
+}
+
+testKinds(
+  kinds,
+  "a snapshot can be part of an event, a state and a reply, and keeps its methods",
+  async (cluster) => {
+    const machine = createMachine({
+      context: { kept: undefined },
+      on: {
+        keep: { actions: assign({ kept: ({ event }) => event.value }) },
+        get: { actions: reply(({ context }: any) => context.kept) as any },
+      },
+    });
+    const { actor, host, caller } = await cluster.run(machine);
+    const value = await cluster.settle(caller.spawn("order", order).snapshot());
+    await cluster.settle(actor.ask({ type: "keep", value }));
+    if (cluster.kind !== "named") {
+      await cluster.startHost(machine);
+      await cluster.stop(host);
+    }
+    assertIsOrder((await cluster.contextOf(actor)).kept);
+    const answer = await cluster.settle(actor.ask({ type: "get" }));
+    assertIsOrder(answer);
+    assert.deepEqual(answer, value);
+  },
+);
+
+testKinds(
+  ["durable"],
+  "a step of a workflow may return a snapshot",
+  async (cluster) => {
+    const { caller, host } = await cluster.run(
+      fromSteps(async ({ step }) => {
+        const seen: any = await step<unknown>(
+          "look",
+          () => host.actor("order").snapshot(),
+        );
+        return seen.matches("open");
+      }) as any,
+    );
+    host.spawn("order", order);
+    const flow: any = caller.actor("desk", "1");
+    await cluster.settle(flow.create());
+    assert.equal(
+      await cluster.settle(flow.result({ timeoutMs: 100_000 })),
+      true,
+    );
   },
 );

@@ -5,6 +5,8 @@
  */
 import type { EventObject, Observer, Snapshot } from "xstate";
 import type { Target } from "../../protocol/messaging/messaging_host.ts";
+import type { References } from "../../wire/values/encode.ts";
+import { Attached } from "../../otp/attached.ts";
 import { acceptCopies } from "../../otp/copies.ts";
 import { SendTarget } from "../../otp/accessors.ts";
 
@@ -13,6 +15,9 @@ export interface DurableTarget {
   readonly type: string;
   readonly key: string;
 }
+
+/** By the system of a durable actor. A durable child doesn't share the references of its node. */
+export const ownReferences: Attached<References> = new Attached();
 
 type State = Snapshot<unknown>;
 
@@ -84,4 +89,21 @@ export class ActorReference extends SendTarget {
     return this.#last ??
       { status: "active", output: undefined, error: undefined };
   }
+}
+
+/** Returns `read`, such that it gives the same object for an address as long as anybody has that. */
+export function sameEachTime(read: References["read"]): References["read"] {
+  const known = new Map<string, WeakRef<object>>();
+  const freed = new FinalizationRegistry((key: string) => {
+    if (!known.get(key)?.deref()) known.delete(key);
+  });
+  return (address) => {
+    const key = JSON.stringify(address), same = known.get(key)?.deref();
+    if (same) return same;
+    const ref = read(address);
+    if (!(ref instanceof ActorReference)) return ref;
+    known.set(key, new WeakRef(ref));
+    freed.register(ref, key);
+    return ref;
+  };
 }
