@@ -113,3 +113,34 @@ testKinds(
     );
   },
 );
+
+testKinds(
+  kinds,
+  "a caller learns of a thrown object whose fields are getters",
+  async (cluster) => {
+    class Failure {}
+    for (
+      const name of ["name", "message", "code", "cause", "stack", "isActorFull"]
+    ) {
+      Object.defineProperty(Failure.prototype, name, { get: () => "lost" });
+    }
+    const fail = () => {
+      throw new Failure();
+    };
+    const { actor } = await cluster.run(createMachine({
+      on: {
+        ask: { actions: reply(fail) as any },
+        go: { actions: assign(fail) },
+      },
+    }));
+    for (const type of ["ask", "go"]) {
+      await assert.rejects(
+        cluster.settle(actor.ask({ type })),
+        (error: any) => {
+          assert.doesNotMatch(String(error), /Cannot read|never settled/);
+          return true;
+        },
+      );
+    }
+  },
+);
