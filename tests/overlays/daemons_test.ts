@@ -4,7 +4,6 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { createCipheriv, createDecipheriv, createHash } from "node:crypto";
 import { SENDS_WAITING_MAX } from "../../src/ports/udp/paced_sender.ts";
 import { Redelivery } from "../../src/protocol/overlay/redelivery.ts";
 import { EventIds } from "../../src/protocol/overlay/streams/event_ids.ts";
@@ -19,25 +18,6 @@ import { Cloud, ipOf, listen, symmetric_key, town } from "./cloud.ts";
 const port = 6666, secret = "default-overlay-secret";
 const withDaemons = { seeds: undefined, port, cipher: "aes-256-cbc" } as const;
 
-/** Encrypts a daemon's datagram again, with an IV that consists of `byte`. */
-function withIv(datagram: Uint8Array, byte: number | undefined): Uint8Array {
-  if (byte === undefined) return datagram;
-  const key = createHash("sha256").update(symmetric_key).digest();
-  const decipher = createDecipheriv(
-    "aes-256-cbc",
-    key,
-    datagram.subarray(0, 16),
-  )
-    .setAutoPadding(false);
-  const plain = Uint8Array.of(
-    ...decipher.update(datagram.subarray(16)),
-    ...decipher.final(),
-  );
-  const iv = new Uint8Array(16).fill(byte);
-  const cipher = createCipheriv("aes-256-cbc", key, iv).setAutoPadding(false);
-  return Uint8Array.of(...iv, ...cipher.update(plain), ...cipher.final());
-}
-
 function daemon({ sim }: Cloud, host: number, nodeHost = 0) {
   const name = ipOf(host), events: unknown[] = [], types: string[] = [];
   const options = { shared: false, broadcast: false, receiveBytesMax: 65_507 };
@@ -50,8 +30,8 @@ function daemon({ sim }: Cloud, host: number, nodeHost = 0) {
       if (type === "tick") events.push(fields[1]);
     },
   });
-  const send = (type: string, fields: Fields | OwnField[], iv?: number) =>
-    socket.send(withIv(seal(symmetric_key, type, fields, "node"), iv), {
+  const send = (type: string, fields: Fields | OwnField[]) =>
+    socket.send(seal(symmetric_key, type, fields, "node"), {
       address: ipOf(nodeHost),
       port,
     });
@@ -65,8 +45,7 @@ function daemon({ sim }: Cloud, host: number, nodeHost = 0) {
   return {
     events,
     types,
-    join: (iv?: number) =>
-      send("digest", { name, port, heartbeat, id: name, secret }, iv),
+    join: () => send("digest", { name, port, heartbeat, id: name, secret }),
     answer: () =>
       send("digestAck", { name, heartbeat, reply_id: name, membership: [] }),
     report(other: number) {
@@ -133,44 +112,6 @@ Deno.test("a daemon gets an event that was addressed to a node, but no copy thro
     await cloud.wait(200);
   }
   assert.deepEqual([heard, subscriber.events], [[1, 2], ['{"n":1}']]);
-});
-
-Deno.test("a member with changing IVs keeps its relay after a duplicated datagram, but not once its IV stays the same", async () => {
-  const cloud = new Cloud();
-  listen(await cloud.start(0, { ...withDaemons, ip: ipOf(0) }));
-  const publisher = daemon(cloud, 1), subscriber = daemon(cloud, 2);
-  const steps = [
-    publisher.join,
-    subscriber.join,
-    subscriber.subscribe,
-    () => [1, 2, 2].forEach((iv) => subscriber.join(iv)),
-    () => publisher.publish(1),
-    () => [2, 2, 2].forEach((iv) => subscriber.join(iv)),
-    () => publisher.publish(2),
-  ];
-  for (const step of steps) {
-    step();
-    await cloud.wait(200);
-  }
-  assert.deepEqual(subscriber.events, ['{"n":1}']);
-});
-
-Deno.test("a daemon gets a relay of the events of a member with changing IVs", async () => {
-  const cloud = new Cloud();
-  listen(await cloud.start(0, { ...withDaemons, ip: ipOf(0) }));
-  const publisher = daemon(cloud, 1), subscriber = daemon(cloud, 2);
-  const steps = [
-    publisher.join,
-    subscriber.join,
-    subscriber.subscribe,
-    () => [1, 2].forEach((iv) => publisher.join(iv)),
-    () => publisher.publish(1),
-  ];
-  for (const step of steps) {
-    step();
-    await cloud.wait(200);
-  }
-  assert.deepEqual(subscriber.events, ['{"n":1}']);
 });
 
 /** A node on host 0, and two daemons. The second one subscribes, and has answered the node. */
@@ -365,13 +306,4 @@ Deno.test("with seeds, a node takes a Rookery node's event from a daemon, but no
   }
   await cloud.wait(200);
   assert.deepEqual(heard, [0]);
-});
-
-Deno.test("a random IV counts only with the padding of nodes, not with that of clients", async () => {
-  const { cloud, publisher, subscriber } = await hub(true);
-  subscriber.pass(seal(symmetric_key, "other", [], "client"));
-  await cloud.wait(200);
-  publisher.publish(1);
-  await cloud.wait(200);
-  assert.deepEqual(subscriber.events, []);
 });

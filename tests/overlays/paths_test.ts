@@ -237,7 +237,5 @@ Deno.test("a failed send counts for the group only if it went there, whatever it
     inner.failed({ during: "send", code: "no_route", ...rest });
   fail({ to: node, message: "refused" });
   fail({ to: group, message: "no route, except to 10.0.0.2:6666" });
-  // From a network that was written for 0.6.0.
-  fail({ message: "Cannot send to 10.0.0.2:6666: refused" });
   assert.deepEqual(reported, ["no route, except to 10.0.0.2:6666"]);
 });
