@@ -156,7 +156,7 @@ Deno.test("an unchanged part keeps its identity where the whole value is shorter
 });
 
 scenario(
-  "unchanged parts keep their identity, also in a client of 0.4.0",
+  "unchanged parts keep their identity, with and without spliced strings",
   (seed) => {
     const random = randomOf(seed), kept = { a: 1 };
     for (let n = 0; n < 200; n++) {
