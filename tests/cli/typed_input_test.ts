@@ -143,5 +143,5 @@ Deno.test("a variable as a secret in a settings file is refused, without being s
     );
     assert.doesNotMatch(err, /HORSE/);
   }
-  assert.equal((await check("pa$$word")).err, "");
+  assert.equal((await check("pa$$word-7Qx2mK9vLr4")).err, "");
 });
