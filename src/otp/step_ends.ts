@@ -30,5 +30,6 @@ export function endStep(hasSucceeded: boolean, system?: object): void {
   const start = starts.pop()!;
   if (listeners.length === start) return;
   if (hasSucceeded && system && turnTakers.has(system)) return;
+  if (listeners.length === start + 1) return listeners.pop()!(hasSucceeded);
   for (const listener of listeners.splice(start)) listener(hasSucceeded);
 }

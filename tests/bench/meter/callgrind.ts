@@ -60,6 +60,8 @@ export async function count(
       `--callgrind-out-file=${folder}/out`,
       "node26",
       ...v8Flags,
+      // Under Callgrind, local asks would seem to freeze the event loop, and wait in a queue. That probe needs this global.
+      "--import=data:text/javascript,delete globalThis.setImmediate",
       ...profile ? naming : [],
       ...args,
     ],

@@ -30,7 +30,6 @@ interface Load {
 
 const common = {
   topologies: {},
-  // While time stands still, the asks look like a frozen event loop.
   warnings: false,
   ...process.env["RECENT"] === "1" && { recent_events: true },
   ...process.env["RECENT"] === "details" && { recent_details: true },
