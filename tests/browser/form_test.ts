@@ -179,3 +179,29 @@ Deno.test({ name: "the form sends what it shows", ignore }, async (test) => {
     assert.equal(await overflowPx(phone.page), 0);
   });
 });
+
+Deno.test(
+  { name: "the form sends no integer that JSON would round", ignore },
+  async () => {
+    await using shown = await startInspectedNode();
+    shown.node.spawn("till", machineOf({ on: { pay: { actions: log } } }));
+    await using visit = await browser.visit(
+      `${shown.loginAddress}&path=actors/till`,
+    );
+    const form = await openForm(visit.page, "pay");
+    const json = form.getByLabel("Payload as JSON");
+    await json.fill('{"id": 9007199254740991}');
+    await form.getByRole("button", { name: "Form" }).click();
+    const field = form.getByLabel("id");
+    await field.fill("9007199254740993");
+    assert.match(
+      await field.evaluate((input) => Reflect.get(input, "validationMessage")),
+      /Write it as a string/,
+    );
+
+    await form.getByRole("button", { name: "JSON" }).click();
+    await json.fill('{"id": 9007199254740993}');
+    await form.getByRole("alert").getByText("Write it as a string").waitFor();
+    await form.locator("button.main[aria-disabled=true]").waitFor();
+  },
+);

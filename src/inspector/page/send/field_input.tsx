@@ -7,7 +7,7 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { Json } from "../../watch/frame.ts";
 import type { FormField } from "../../watch/source.ts";
-import { parseJson } from "./fields.ts";
+import { parseJson, roundingProblem } from "./fields.ts";
 
 interface FieldProps {
   readonly field: FormField;
@@ -77,7 +77,9 @@ function Text(
         const next = isString ? input.value : parseJson(input.value);
         const isValid = isUnset || next !== undefined;
         const wanted = typeof example === "number" ? "a number" : "valid JSON";
-        input.setCustomValidity(isValid ? "" : `Enter ${wanted}.`);
+        input.setCustomValidity(
+          isValid ? "" : roundingProblem(input.value) ?? `Enter ${wanted}.`,
+        );
         if (isValid) change(isUnset ? undefined : next);
       }}
     />

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { hasRoundedInteger } from "../../../protocol/general/rounding.ts";
 import type { Json } from "../../watch/frame.ts";
 import { textCharsMax } from "../../watch/json_placeholder.ts";
 import type { FormField } from "../../watch/source.ts";
@@ -15,8 +16,19 @@ export function payloadText(payload: Json): string {
   return JSON.stringify(payload, undefined, 2);
 }
 
-/** The value in a text; undefined if it isn't JSON. */
+/** The value in a text; undefined if it isn't JSON, or has an integer that parsing would round. */
 export function parseJson(text: string): Json | undefined {
+  return roundingProblem(text) ? undefined : parseRounding(text);
+}
+
+/** Undefined unless the text is JSON with an integer that parsing would round. */
+export function roundingProblem(text: string): string | undefined {
+  return parseRounding(text) !== undefined && hasRoundedInteger(text)
+    ? "JavaScript can't hold this integer exactly. Write it as a string."
+    : undefined;
+}
+
+function parseRounding(text: string): Json | undefined {
   try {
     return JSON.parse(text);
   } catch {

@@ -17,6 +17,7 @@ import {
   fieldsOf,
   parsePayload,
   payloadText,
+  roundingProblem,
   valueAt,
   withRequired,
 } from "./fields.ts";
@@ -174,7 +175,9 @@ function Form({ draft }: { readonly draft: Draft }): JSX.Element {
           />
         ))}
       {!values && (
-        <p class="send-problem" role="alert">This is not a JSON object.</p>
+        <p class="send-problem" role="alert">
+          {roundingProblem(text.value) ?? "This is not a JSON object."}
+        </p>
       )}
       <PreviewPart type={type.value} preview={preview} />
       {answer.value !== undefined && (
