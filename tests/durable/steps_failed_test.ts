@@ -106,31 +106,38 @@ Deno.test("a result that can't be stored parks the function, also after its comp
   await assert.rejects(shop.sim.settle(ship.result()), { code: "parked" });
 });
 
-Deno.test("result() of a machine rejects once it is parked, and waits again after a retry", async () => {
-  await using shop = new Replicas();
-  const node = await shop.start(), { sim } = shop;
-  let hasBug = true;
-  const check = assign(() => hasBug ? assert.fail("no bank") : {});
-  node.host(
-    "order",
-    createMachine({
-      initial: "open",
-      states: {
-        open: { after: { 10: { target: "paid", actions: check } } },
-        paid: { type: "final" },
-      },
-      output: 7,
-    }),
-  );
-  const order = node.actor("order", "1");
-  await sim.settle(order.create());
-  const waited = assert.rejects(order.result(), { code: "parked" });
-  await sim.advanceAsync(20 * 60_000);
-  await sim.settle(waited);
-  hasBug = false;
-  await sim.settle(order.retry());
-  assert.equal(await sim.settle(order.result()), 7);
-});
+for (const isSaved of [false, true]) {
+  Deno.test(`result() of a ${isSaved ? "saved" : "durable"} machine rejects once it is parked, and waits again after a retry`, async () => {
+    await using shop = new Replicas();
+    const node = await shop.start(), { sim } = shop;
+    let hasBug = true;
+    const check = assign(() => hasBug ? assert.fail("no bank") : {});
+    node.host(
+      "order",
+      createMachine({
+        initial: "open",
+        states: {
+          open: { after: { 10: { target: "paid", actions: check } } },
+          paid: { type: "final" },
+        },
+        output: 7,
+        on: { poke: { actions: () => {} } },
+      }),
+      isSaved ? { store: { everyMs: 100 } } : {},
+    );
+    const order = node.actor("order", "1");
+    await sim.settle(order.ask({ type: "poke" }));
+    const waited = assert.rejects(order.result(), { code: "parked" });
+    await sim.advanceAsync(20 * 60_000);
+    await sim.settle(waited);
+    await assert.rejects(sim.settle(order.result()), {
+      message: isSaved ? /no bank. Send it an event/ : /no bank. Call retry/,
+    });
+    hasBug = false;
+    await sim.settle(isSaved ? order.ask({ type: "poke" }) : order.retry());
+    assert.equal(await sim.settle(order.result()), 7);
+  });
+}
 
 Deno.test("deleteDoneAfterMs deletes a function that has failed, with its steps", async () => {
   await using shop = saga();
