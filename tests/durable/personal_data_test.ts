@@ -20,6 +20,7 @@ const member = createMachine({
     new: {
       on: {
         login: postpone,
+        ignored: { actions: () => {} },
         register: {
           target: "checking",
           actions: assign({ length: ({ event }) => event.password.length }),
