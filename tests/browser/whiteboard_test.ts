@@ -185,6 +185,10 @@ Deno.test({
         await eventually(async () => assert(await mayLeave(deleter)));
       });
       for (const page of [deleter, writer]) await expectTexts(page, ["abc"]);
+      // Playwright scrolls the board if it has to repeat a click.
+      await deleter.evaluate(
+        'document.querySelectorAll("*").forEach((each) => each.scrollTo(0, 0))',
+      );
       await expectPlace(deleter.locator(".note.green"), 40, 100);
 
       await deleter.getByText("is typing").waitFor({ state: "detached" });
