@@ -159,6 +159,12 @@ for (const network of ["on a LAN", "offline"]) {
       for (const node of nodes) await node.stop();
     }
 
+    if (network === "on a LAN") {
+      const refused = terminal.spawn(host, `${command} ${cookie} 2>&1`);
+      await refused.waitFor(/cookie: .* 16 .*--multicast-if 127\.0\.0\.1/);
+      assert.equal((await refused.status).code, 2);
+    }
+
     const [shop, till] = text.match(/^deno run .*\/(shop|till)\.ts$/gm)!;
     await terminal.spawn(host, shop).waitFor(/^The order is open/);
     assert.equal(await terminal.run(host, till!), "paid\n");

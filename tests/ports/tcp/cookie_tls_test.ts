@@ -175,6 +175,22 @@ Deno.test({
   });
 });
 
+Deno.test("if only one node has tls: false, the listener has a problem that names it, whichever side dials", async () => {
+  for (const tls of [true, false]) {
+    const epmd_port = freePort(), events: NodeEvent[] = [];
+    await using listener = await start("a", { epmd_port, tls }, events);
+    await using dialler = await start("b", { epmd_port, tls: !tls });
+    await assert.rejects(dialler.connect(listener.name), /--no-dist-tls/);
+    await eventually(() => {
+      const [problem] = events.flatMap((it) =>
+        it.type === "problem_started" ? [it.problem] : []
+      );
+      assert.equal(problem?.kind, "peer_refused");
+      assert.match(problem.text, /--no-dist-tls/);
+    });
+  }
+});
+
 Deno.test("a new cookie applies to the listener, and open connections stay", async () => {
   const epmd_port = freePort(), next = { epmd_port, cookie: `${cookie} 2` };
   const events: NodeEvent[] = [];
