@@ -1,6 +1,8 @@
 /** TLS of the real port against itself. openssl creates the certificates for each run. */
 
 import assert from "node:assert/strict";
+import { once } from "node:events";
+import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { tcpNetwork } from "../../../src/ports/tcp/network.ts";
 import type { TlsOptions } from "../../../src/ports/world.ts";
 import { Secret } from "../../../src/wire/secret.ts";
@@ -329,3 +331,45 @@ tlsTest(
     }
   },
 );
+
+for (const end of ["a regular end", "a reset", "a reset before a write"]) {
+  tlsTest(
+    `both sides of a TLS connection recognise ${end}`,
+    async (bench, { ca, server }) => {
+      const host = "127.0.0.1", carriers: Socket[] = [];
+      const tls = { ...server, verify: "peer" } as const;
+      const listening = await bench.listening({ tls });
+      const relay = createServer((near) => {
+        const far = connect(listening.local.port, host);
+        carriers.push(near, far);
+        near.on("data", (chunk) => far.write(chunk));
+        far.on("data", (chunk) => near.write(chunk));
+      }).listen(0, host);
+      await once(relay, "listening");
+      const { port } = relay.address() as AddressInfo;
+      const client = bench.connect({ host, port, tls: { ca, verify: "peer" } });
+      await bench.until(() => listening.accepted.length > 0);
+      const sides = [client, listening.accepted[0]!];
+      // Unread data would turn a regular end into a reset.
+      for (const { socket } of sides) socket.write(bytes("hello"));
+      await bench.until(() => sides.every((side) => text(side) === "hello"));
+      for (const carrier of carriers) {
+        if (end === "a regular end") carrier.destroy();
+        else carrier.resetAndDestroy();
+      }
+      if (end === "a reset before a write") {
+        for (const { socket } of sides) socket.write(bytes("too late"));
+      }
+      await once(relay.close(), "close");
+      await bench.until(() =>
+        sides.every(({ events }) => events.at(-1)!.startsWith("closed"))
+      );
+      for (const { failures } of sides) {
+        assert.deepEqual(
+          failures.map(({ code }) => code),
+          end === "a regular end" ? [] : ["reset"],
+        );
+      }
+    },
+  );
+}
