@@ -25,7 +25,10 @@ Deno.test({
   const prices = await Deno.readTextFile(new URL("prices.ts", examples));
   assert.ok(guide.includes(`\n${shop}\`\`\``), "the guide shows shop.exs");
   await using host = await loneHost();
-  await using beam = await Beam.start(host, { name: "shop" });
+  await using beam = await Beam.start(host, {
+    name: "shop",
+    cookie: "biscuit",
+  });
   await beam.eval(`Code.require_file("${fileURLToPath(examples)}shop.exs")`);
   const folder = await Deno.makeTempDir();
   try {
