@@ -54,7 +54,7 @@ const bell = setup({}).createMachine({
 });
 
 const kitchen = [
-  { id: "bell", logic: bell, systemId: "bell" },
+  { id: "bell", logic: bell },
   { id: "oven", logic: oven },
 ];
 
