@@ -66,12 +66,12 @@ By default the server listens on \`127.0.0.1:8080\`, or on the next free port up
 | read token | \`Authorization: Bearer\` or \`x-session-token\` | read everything but tokens |
 | commands of the node's user on its host | a [stored token](../guides/operating.md#the-token-for-commands), as \`Authorization: Bearer\` | everything |
 
-There are no default passwords. If you set none, the node generates them and prints them once on standard error. To
+There are no default passwords. If you set none and standard error is a terminal, the command generates them and prints
+them once. So give a service \`--superuser @FILE\`, or a \`superuser\` in its settings file. To
 disable a user, set it to null. Routes that only this user may call then respond with 412.
 
 Other hosts can reach a server that has \`trusted_proxies\`, or an address other than loopback. Its passwords need at
-least 16 characters: make one with \`openssl rand -hex 32\`. It generates credentials only if standard error is a
-terminal, so give a service \`--superuser @FILE\`, or a \`superuser\` in its settings file.
+least 16 characters: make one with \`openssl rand -hex 32\`.
 
 Correct credentials are always accepted at once. After five failed logins from an address, the response to each further
 one is delayed, by a second at first and twice as long each time, up to 16 s. At most 64 responses wait at a time; beyond

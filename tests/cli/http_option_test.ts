@@ -1,6 +1,10 @@
 import assert from "node:assert/strict";
-import { httpOf } from "../../src/cli/options/http.ts";
+import { httpOf as anyHttpOf } from "../../src/cli/options/http.ts";
 import { resolveSettings } from "../../src/protocol/settings/node.ts";
+
+/** As on a terminal, wherever the test's own output goes. */
+const httpOf: typeof anyHttpOf = (options, more) =>
+  anyHttpOf(options, { isTerminal: true, ...more });
 
 const users = { restUser: "rest:one", superuser: "root:two" };
 
@@ -21,37 +25,23 @@ Deno.test("missing credentials are generated and printed", async () => {
   resolveSettings({ http: one.settings });
 });
 
-Deno.test("if other hosts can reach the node, only a terminal gets generated credentials", async () => {
+Deno.test("only a terminal gets generated credentials, on any address", async () => {
   const isTerminal = false;
-  const { own } = await httpOf({}, { isTerminal });
-  for (
-    const [options, given] of [
-      [{ http: "0.0.0.0:8080" }, {}],
-      [{ http: "8080" }, { address: "::" }],
-      [{ trustedProxy: ["127.0.0.1"] }, {}],
-    ] as const
-  ) {
-    // A reload must also end the credentials that the log got on loopback.
-    for (const before of [{}, { own }]) {
-      const logged = await httpOf(options, { isTerminal, given, ...before });
-      const { superuser, rest_user, read_token, inspector_token } = logged
-        .settings!;
-      assert.deepEqual(
-        [superuser, rest_user, read_token, inspector_token],
-        [null, null, null, undefined],
-      );
-      assert.equal(logged.inspectorToken, undefined);
-      assert.match(
-        logged.notices.join("\n"),
-        /^no login: pass --superuser .*$/,
-      );
-    }
+  for (const options of [{}, { http: "0.0.0.0:8080" }]) {
+    const logged = await httpOf(options, { isTerminal });
+    const { superuser, rest_user, read_token, inspector_token } = logged
+      .settings!;
+    assert.deepEqual(
+      [superuser, rest_user, read_token, inspector_token],
+      [null, null, null, undefined],
+    );
+    assert.equal(logged.inspectorToken, undefined);
+    assert.match(logged.notices.join("\n"), /^no login: pass --superuser .*$/);
     const root = { ...options, superuser: "root:two" };
-    const named = await httpOf(root, { isTerminal, given });
+    const named = await httpOf(root, { isTerminal });
     assert.deepEqual(named.notices, []);
     assert.equal(named.settings!.superuser?.password, "two");
-    const shown = await httpOf(options, { isTerminal: true, given });
-    assert.equal(shown.notices.length, 3);
+    assert.equal((await httpOf(options)).notices.length, 3);
   }
 });
 

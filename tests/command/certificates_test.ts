@@ -94,7 +94,7 @@ Deno.test(
       ],
     ]);
     const serves = (ca: string) => eventually(() => checkLiveness(port, ca));
-    await node.waitFor(/generated for this run/);
+    await node.waitFor(/^no login: /);
     await Deno.writeTextFile(cert, next.cert);
     node.kill("SIGHUP");
     await node.waitFor(/^error: The certificate stays as it was/);
@@ -134,7 +134,7 @@ Deno.test(
       `--tls-cert=${folder}/cert.pem`,
       `--tls-key=${folder}/key.pem`,
     ]);
-    await node.waitFor(/generated for this run/);
+    await node.waitFor(/^no login: /);
     configure("after");
     await Deno.writeTextFile(`${folder}/cert.pem`, next.cert);
     await Deno.writeTextFile(`${folder}/key.pem`, next.key);

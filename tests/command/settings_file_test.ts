@@ -316,7 +316,7 @@ Deno.test("a reload applies and reports a new password in @FILE, and keeps it if
           await body?.cancel();
           return status;
         };
-        await next(err, "generated for this run");
+        await next(err, "inspector: ");
         assert.match(await reload("root:new\n"), /applied: http.superuser$/);
         assert.equal(await statusOf("old"), 401);
         assert.match(await reload(""), /nothing changed$/);

@@ -196,11 +196,15 @@ Deno.test({
     `${exported.SECRET}\n`,
   );
   const joining = block("--announce --secret").trim();
-  const command = terminal.spawn(one, `${joining} 2>&1`);
+  const command = terminal.spawn(
+    one,
+    // Only a terminal gets a generated password.
+    `script --quiet --return --command 'exec ${joining}' /dev/null`,
+  );
   const [, , password] = (await command.waitFor(/ superuser: /)).split(": ");
   await terminal.run(
     one,
-    block("/debug").replace("superuser:PASSWORD", password!),
+    block("/debug").replace("superuser:PASSWORD", password!.trim()),
   );
   await command.waitFor(/received heartbeat from rookery-\w+@10\.77\.0\.2/);
   await command.stop();

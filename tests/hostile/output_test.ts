@@ -87,7 +87,7 @@ Deno.test({
       assert.match(text, /"event":"http_listening".*\n(.*\n)*.*node_started/);
       assert.match(
         await Deno.readTextFile(`${inside}/err`),
-        /generated for this run/,
+        /^no login: /m,
       );
     });
     assert.equal(await node.stop(), 0);

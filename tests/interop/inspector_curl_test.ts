@@ -9,19 +9,23 @@ import { needs } from "../support/needs.ts";
 import { type Host, loneHost } from "../support/netns.ts";
 import { program } from "../support/node_process.ts";
 
-const ignore = needs("ip", "curl", "sh");
+const ignore = needs("ip", "curl", "sh", "script");
 
-/** Starts a node with HTTPS, and writes its standard error to a file. */
+/** Starts a node with HTTPS, whose standard error is a terminal that `script` copies to a file. */
 async function startServing(
   host: Host,
   errors: string,
   args: readonly string[],
 ) {
-  const command = ["sh", "-c", `exec "$@" 2>${errors}`, "sh", ...program];
-  const node = host.spawn([
-    ...command,
+  const command = [
+    ...program,
     ...["--no-gossip", "--name", "a@127.0.0.1", "--http", "127.0.0.1:8080"],
     ...["--tls", ...args],
+  ].map((word) => `'${word}'`).join(" ");
+  const node = host.spawn([
+    ...["sh", "-c", 'exec "$@" 3>&1 >/dev/null', "sh"],
+    ...["script", "--quiet", "--flush", errors],
+    ...["--command", `exec ${command} >&3`],
   ]);
   await node.waitFor(/node_started| started$/);
   return node;

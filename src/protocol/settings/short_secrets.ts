@@ -30,7 +30,7 @@ export function isOnLoopback(settings: ResolvedOverlay): boolean {
 }
 
 /** Whether other hosts can reach an HTTP server, directly or through a reverse proxy. */
-export function servesOtherHosts(
+function servesOtherHosts(
   { address = "127.0.0.1", trusted_proxies = [] }: HttpSettings,
 ): boolean {
   return !isLoopbackAddress(address) || trusted_proxies.length > 0;
