@@ -46,7 +46,11 @@ function cluster() {
     sim,
     async start(n: number): Promise<Node> {
       const address = `10.0.0.${n}`, host = sim.host(address);
-      const distribution = { cookie, connect_all: !isErlang(address) };
+      const distribution = {
+        cookie,
+        tls: false,
+        connect_all: !isErlang(address),
+      };
       const node = await sim.settle(startNode(
         {
           name: `app@${address}`,
@@ -122,7 +126,9 @@ Deno.test("a node with a global name warns once when it is hidden", async () => 
   node.spawn("prices", createMachine({}), { global: "prices" });
   await sim.advanceAsync(20_000);
   assert.equal(warnings.length, 0);
-  await sim.settle(node.reconfigureDistribution({ cookie, hidden: true }));
+  await sim.settle(
+    node.reconfigureDistribution({ cookie, tls: false, hidden: true }),
+  );
   await sim.advanceAsync(20_000);
   assert.equal(warnings.length, 1);
   assert.match(warnings[0]!, /hidden node.*global.*prices/);
