@@ -116,9 +116,9 @@ export class VirtualClock implements Clock {
    * whether it became true.
    */
   runUntil(holds: () => boolean, limitMs: number): boolean {
-    if (holds()) return true;
+    if (isMet(holds)) return true;
     for (const _fired of this.#fireUntil(this.#nowMs + limitMs)) {
-      if (holds()) return true;
+      if (isMet(holds)) return true;
     }
     return false;
   }
@@ -140,10 +140,10 @@ export class VirtualClock implements Clock {
   async runUntilAsync(holds: () => boolean, limitMs: number): Promise<boolean> {
     const endMs = this.#nowMs + limitMs;
     await promisesSettle();
-    if (holds()) return true;
+    if (isMet(holds)) return true;
     for (const _fired of this.#fireUntil(endMs)) {
       await promisesSettle();
-      if (holds()) return true;
+      if (isMet(holds)) return true;
     }
     return false;
   }
@@ -209,4 +209,10 @@ export class VirtualClock implements Clock {
 /** The next turn of the real event loop starts after all promises have settled that can. */
 function promisesSettle(): Promise<void> {
   return new Promise((resolve) => void setImmediate(resolve));
+}
+
+function isMet(holds: () => boolean): boolean {
+  const result: unknown = holds();
+  if (!(result instanceof Promise)) return !!result;
+  throw new TypeError("The condition of runUntil can't be async");
 }

@@ -1,6 +1,7 @@
 // deno-lint-ignore-file no-explicit-any -- TypeScript refuses most of these mistakes
 import assert from "node:assert/strict";
 import { postpone } from "rookery";
+import { simulation } from "rookery/sim";
 import {
   and,
   assign,
@@ -147,4 +148,10 @@ testKinds(kinds, "waitFor refuses an async predicate", async (cluster) => {
       message: /can't be async/,
     });
   }
+});
+
+Deno.test("a simulated clock refuses an async condition", async () => {
+  const { clock } = simulation({ seed: 1 }), holds: any = later;
+  assert.throws(() => clock.runUntil(holds, 10), /can't be async/);
+  await assert.rejects(clock.runUntilAsync(holds, 10), /can't be async/);
 });
