@@ -12,6 +12,7 @@ import {
   createMachine,
 } from "xstate";
 import type { StoredMachine } from "./stored_machine.ts";
+import type { Ref } from "./xstate_internals.ts";
 
 interface Context {
   readonly input?: unknown;
@@ -60,6 +61,11 @@ export function isStepsMachine(machine: object): boolean {
 /** Whether `snapshot` belongs to a machine from `stepsMachine`. */
 export function isOfSteps(snapshot: object): boolean {
   return machines.has((snapshot as AnyMachineSnapshot).machine);
+}
+
+/** Whether the function with this `self` runs in a machine from `stepsMachine`, and not in one of the program. */
+export function isHostedAlone(self: Ref): boolean {
+  return isOfSteps(self._parent!.getSnapshot());
 }
 
 /**

@@ -8,6 +8,7 @@
  */
 import type { AnyMachineSnapshot } from "xstate";
 import {
+  activeNodes,
   covers,
   handles,
   type MachineNode,
@@ -29,7 +30,9 @@ export function whyKept(
   wallMs: number,
 ): Ignored | undefined {
   // If a guard has said no, the machine has decided.
-  if (activeIn(snapshot).some((node) => handles(node, type))) return undefined;
+  if (activeNodes(snapshot).some((node) => handles(node, type))) {
+    return undefined;
+  }
   if (!nodesOf(snapshot.machine).some((node) => handles(node, type))) {
     return new Ignored("no state handles it");
   }
@@ -49,7 +52,7 @@ export function withRefusal(
     const early = new Set(behind?.early).add(type.slice(0, TYPE_CHARS_MAX));
     return { early: [...early].slice(0, EARLY_MAX), untilMs };
   }
-  const left = statesLeftBy(type, activeIn(snapshot));
+  const left = statesLeftBy(type, activeNodes(snapshot));
   if (left.length === 0) return behind;
   return { states: [...new Set([...behind?.states ?? [], ...left])], untilMs };
 }
@@ -70,7 +73,7 @@ export function afterStep(
   { states = [], untilMs }: NonNullable<Behind>,
   snapshot: AnyMachineSnapshot,
 ): Behind {
-  const active = new Set(activeIn(snapshot).map(({ id }) => id));
+  const active = new Set(activeNodes(snapshot).map(({ id }) => id));
   const left = states.filter((id) => active.has(id));
   return left.length > 0 ? { states: left, untilMs } : undefined;
 }
@@ -97,8 +100,4 @@ function isBelow({ parent }: MachineNode, above: MachineNode): boolean {
 
 function isWithin(node: MachineNode, above: MachineNode): boolean {
   return node === above || isBelow(node, above);
-}
-
-function activeIn(snapshot: AnyMachineSnapshot): readonly MachineNode[] {
-  return snapshot._nodes as unknown as readonly MachineNode[];
 }
