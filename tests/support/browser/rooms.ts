@@ -105,7 +105,12 @@ export async function startRooms(
           path,
         }),
       },
-    }, { [transport]: true, origins, onError: (error) => errors.push(error) });
+    }, {
+      [transport]: true,
+      publicSocket: true,
+      origins,
+      onError: (error) => errors.push(error),
+    });
     const server = createServer((request, response) => {
       const [path = "", query = ""] = request.url!.split("?");
       if (path.startsWith("/api/")) return api.listener(request, response);
