@@ -40,7 +40,8 @@ export function listenerPort(spec: ListenerPortSpec): Logic<never, unknown> {
           const { code: reason } = failure;
           const isCounted = options.tls?.cookie &&
             (reason === "wrong_cookie" || reason === "tls_refused");
-          if (isCounted) deliver(path, { type: "socket.refused", reason });
+          const event = { type: "socket.refused", reason };
+          if (isCounted) deliver(path, event);
           else refused(failure);
         },
         listening({ address, port }) {
