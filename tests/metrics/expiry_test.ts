@@ -165,6 +165,7 @@ Deno.test("a stranger with TLS at the address of a stopped seed doesn't make bei
   const { sim, start, problemsOn } = made, port = 9_100;
   const distribution = {
     cookie,
+    tls: false,
     connect: ["app@10.0.0.1"],
     erl_epmd_port: port,
   };

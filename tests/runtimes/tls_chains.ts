@@ -73,7 +73,14 @@ function ofEachShape(): readonly Row[] {
     good("replaced authority", direct, other.cert + root.cert),
     good("bundle", direct, [...rootCertificates, root.cert].join("\ntext\n")),
     bad("self-signed", own),
-    bad("other host", issue({ by: root, name: "other", ...v1 })),
+    bad(
+      "other host",
+      issue({
+        by: root,
+        name: "other",
+        extensions: ["subjectAltName=DNS:other"],
+      }),
+    ),
     bad("other authority", issue({ by: other })),
     bad("other authority, version 1", issue({ by: other, ...v1 })),
     bad("other authority, sent along", behind(other, [])),

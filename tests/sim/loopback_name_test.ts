@@ -44,8 +44,8 @@ const announcers = [
   ["nonode@nohost", "10.0.0.2", /started without a name/],
   ["app@127.0.0.1", "10.0.0.2", /another computer.*loopback/],
   ["app@localhost", "10.0.0.2", /another computer.*loopback/],
-  ["app@127.0.0.1", "10.0.0.1", /no cookie/],
-  ["app@10.0.0.2", "10.0.0.2", /no cookie/],
+  ["app@127.0.0.1", "10.0.0.1", /start it with the cookie/],
+  ["app@10.0.0.2", "10.0.0.2", /start it with the cookie/],
 ] as const;
 
 for (const [name, ip, cause] of announcers) {

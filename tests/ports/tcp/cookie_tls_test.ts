@@ -9,7 +9,13 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { connect as connectTls, type ConnectionOptions } from "node:tls";
-import { type Node, type NodeEvent, reply, startNode } from "rookery";
+import {
+  type Node,
+  type NodeEvent,
+  type Reply,
+  reply,
+  startNode,
+} from "rookery";
 import { createMachine } from "xstate";
 import { cookieIdentity } from "../../../src/ports/tcp/cookie_tls.ts";
 import type { DistributionSettings } from "../../../src/protocol/distribution/settings.ts";
@@ -99,8 +105,13 @@ Deno.test({
       ...tls,
     });
     await using till = await start("till", { erl_epmd_port: near, ...tls });
-    const pay = { actions: reply(() => "paid") };
-    bank.spawn("bank", createMachine({ on: { pay } } as never));
+    bank.spawn(
+      "bank",
+      createMachine({
+        types: {} as { events: { type: "pay"; reply: Reply<string> } },
+        on: { pay: { actions: reply(() => "paid") } },
+      }),
+    );
     await till.connect(bank.name);
     assert.equal(await till.actor("bank").ask({ type: "pay", card }), "paid");
     assert.equal(carried.includes(card), "tls" in tls);
