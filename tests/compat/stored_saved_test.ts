@@ -33,7 +33,7 @@ testDatabases("stored/saved", async (t, source, requests) => {
       board("voted").ask({ type: "vote" }, { id, ...patient });
 
     await t.step(`${type}: lists have the saves and their fields`, async () => {
-      const { actors } = await node.list(type);
+      const { actors } = await node.list(type, { fields: true });
       const listed = new Map(actors.map((actor) => [actor.key, actor]));
       assert.equal(
         [...listed.keys()].sort().join(" "),

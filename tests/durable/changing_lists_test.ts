@@ -72,9 +72,8 @@ const tests: Record<string, (store: DurableStore) => Promise<void>> = {
     const listedAfter = async (fields: object) => {
       it.after("list", { type: "set", fields });
       const query = { where: { owner: "José" }, order: "newest" } as const;
-      return (await it.node.list("task", query)).actors.map((row) =>
-        row.fields
-      );
+      return (await it.node.list("task", { ...query, fields: true })).actors
+        .map((row) => row.fields);
     };
     assert.deepEqual(await listedAfter({ title: "Ünal's" }), [
       { owner: "José", title: "Ünal's" },

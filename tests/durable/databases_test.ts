@@ -77,7 +77,7 @@ async function fillsField(store: string): Promise<void> {
   assert.equal(await node.count("order", { where }), 109);
   assert.deepEqual(
     (await node.list("order", { where, state: "closed" })).actors,
-    actors.map((actor) => ({ ...actor, fields: where })),
+    actors,
   );
 }
 

@@ -39,7 +39,7 @@ Deno.test("a list shows a new field at once, also a long one, and one that fails
     store: { everyMs: 1_000 },
     index: { long: () => long, bad: () => ({}) },
   });
-  const { actors } = await all.settle<any>(node.list("room"));
+  const { actors } = await all.settle<any>(node.list("room", { fields: true }));
   assert.deepEqual(actors[0].fields, { long });
   assert.match(all.seen("state_warning")[0].message, /index.bad/);
   await all.ask(node, "1", add);

@@ -58,6 +58,7 @@ async function lifeIn(store: unknown): Promise<void> {
     assert.equal(await node.count("room"), 3);
     assert.equal(await node.count("room", { status: "done" }), 1);
     const { actors } = await node.list("room", {
+      fields: true,
       state: "open",
       order: "oldest",
     });

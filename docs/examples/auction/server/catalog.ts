@@ -75,6 +75,7 @@ async function readAll(
   while (after !== undefined) {
     const page: Page = await node.list("lot", {
       ...filter,
+      fields: true,
       limit: 1000,
       after,
     });
