@@ -9,27 +9,36 @@ import { turnTakers } from "./witness.ts";
 
 type Listener = (hasSucceeded: boolean) => void;
 
-/** `starts` has the index of the first listener of each step on the stack. */
-const { listeners, starts } = perProcess("stepEnds", {
-  listeners: [] as Listener[],
-  starts: [] as number[],
-});
+interface Step {
+  /** Whether it is the step of a saved or durable actor, which surrounds those of its machines and can undo them all. */
+  readonly isWhole: boolean;
+  listeners: Listener[] | undefined;
+}
+
+/** Those on the stack, the innermost last. */
+const steps = perProcess("stepEnds", [] as Step[]);
 
 /** Calls `listener` when the present step ends. Outside a step, it calls that at once. */
 export function onStepEnd(listener: Listener): void {
-  if (starts.length > 0) listeners.push(listener);
-  else listener(true);
+  const step = steps.at(-1);
+  if (!step) listener(true);
+  else if (step.listeners) step.listeners.push(listener);
+  else step.listeners = [listener];
 }
 
-export function beginStep(): void {
-  starts.push(listeners.length);
+export function beginStep(isWhole: boolean = false): void {
+  steps.push({ isWhole, listeners: undefined });
 }
 
-/** If the `system` is that of a saved or durable actor, success depends on the whole step of that actor, which surrounds this one. */
+/** If the `system` is that of a saved or durable actor, success depends on the whole step of that actor. */
 export function endStep(hasSucceeded: boolean, system?: object): void {
-  const start = starts.pop()!;
-  if (listeners.length === start) return;
-  if (hasSucceeded && system && turnTakers.has(system)) return;
-  if (listeners.length === start + 1) return listeners.pop()!(hasSucceeded);
-  for (const listener of listeners.splice(start)) listener(hasSucceeded);
+  const { listeners } = steps.pop()!;
+  if (!listeners) return;
+  // Not the next step on the stack: that may be the failed one of a child, whose error this step has handled.
+  const whole = hasSucceeded && system && turnTakers.has(system) &&
+    steps.findLast(({ isWhole }) => isWhole);
+  for (const listener of listeners) {
+    if (whole) (whole.listeners ??= []).push(listener);
+    else listener(hasSucceeded);
+  }
 }

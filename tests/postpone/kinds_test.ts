@@ -696,6 +696,23 @@ const cases: Record<string, Case> = {
       outcomes: ["unanswered", "unanswered", "found"],
       failsChild: true,
     },
+  "a late answer leaves the step that handles the error of a promise": {
+    machine: on({ find: { target: ".busy", actions: keep } }, {
+      initial: "idle",
+      states: {
+        idle: {},
+        busy: {
+          invoke: {
+            src: "work",
+            onError: { target: "idle", actions: late(() => "failed") },
+          },
+        },
+      },
+    }, { work: fromPromise(() => Promise.reject(new Error("no"))) }),
+    asks: ["find"],
+    outcomes: ["failed"],
+    failsChild: true,
+  },
   "a child that forgets its reply makes the ask reject": {
     machine: parentOf(
       machineOf({

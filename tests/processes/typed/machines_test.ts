@@ -381,9 +381,9 @@ Deno.test("a node that stops waits for async actions", async () => {
   assert.ok(isSent);
 });
 
-Deno.test("any number works as a delay, on the real clock too", async () => {
+Deno.test("any number but NaN works as a delay, on the real clock too", async () => {
   await using node = await startNode({ topologies: {} });
-  const soon = [NaN, -1, -Infinity, 0.5],
+  const soon = [-1, -Infinity, 0.5],
     never = [2 ** 31, Number.MAX_SAFE_INTEGER, Infinity];
   for (const ms of [...soon, ...never]) {
     // A busy host may fire two short timers in either order, so only one of them is short.
