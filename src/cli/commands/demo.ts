@@ -41,7 +41,8 @@ export async function demo(): Promise<number> {
   using interrupted = interruption();
   const { signal } = interrupted;
   const cookie = hexOf(crypto.getRandomValues(new Uint8Array(12)));
-  const http = await httpOf({});
+  // The demo is no service, and its hints need a login wherever they are printed.
+  const http = await httpOf({}, { isTerminal: true });
   let listening: HttpListening | undefined;
   let isStarted = false;
   /** Only the first answer is printed, and the first after each restart in the overlay. */
