@@ -30,23 +30,45 @@ interface Problem {
   readonly isMissing?: true;
 }
 
-/** Lists all problems, each with its place and what to write instead. */
+/** Lists all problems, each with its place and what to write instead. Of child machines, it lists only the missing names. */
 export function problemsOf(machine: AnyStateMachine): readonly string[] {
-  return nodesOf(machine).flatMap((node) => problemsIn(machine, node))
-    .map(({ text }) => text);
+  return problemsWithChildren(machine).map(({ text }) => text);
 }
 
 /** Lists only the names without an implementation, which are also a mistake in a machine that isn't stored. */
 export function missingNamesOf(
   machine: AnyStateMachine,
 ): readonly string[] {
-  return nodesOf(machine).flatMap((node) => problemsIn(machine, node))
+  return problemsWithChildren(machine)
     .filter(({ isMissing }) => isMissing).map(({ text }) => text);
 }
 
+/** Custom logic may copy a few properties of a machine, such as `root`. */
+export function isMachine(logic: unknown): logic is AnyStateMachine {
+  return "implementations" in Object(logic) &&
+    "getStateNodeById" in Object(logic);
+}
+
+function problemsWithChildren(root: AnyStateMachine): readonly Problem[] {
+  const found: Problem[] = [], machines = new Set([root]);
+  const addChild = (logic: unknown): void => {
+    if (isMachine(logic)) machines.add(logic);
+  };
+  for (const machine of machines) {
+    Object.values(machine.implementations.actors).forEach(addChild);
+    found.push(
+      ...nodesOf(machine).flatMap((node) => problemsIn(machine, node, addChild))
+        .filter(({ isMissing }) => isMissing || machine === root),
+    );
+  }
+  return found;
+}
+
+/** `addChild` gets the logic that the state invokes or spawns without a name. */
 function problemsIn(
   machine: AnyStateMachine,
   node: MachineNode,
+  addChild: (logic: unknown) => void,
 ): readonly Problem[] {
   const found: Problem[] = [];
   const { actions, actors, delays, guards } = machine.implementations;
@@ -57,7 +79,7 @@ function problemsIn(
     guard: guards,
   };
   const check = (place: string, kind: Kind, name: unknown) => {
-    if (typeof name !== "string" || name in named[kind]) return;
+    if (typeof name !== "string" || named[kind][name] !== undefined) return;
     const text =
       `${place}: the ${kind} "${name}" is not implemented. Add it to setup({ ${kind}s })`;
     found.push({ text, isMissing: true });
@@ -73,6 +95,7 @@ function problemsIn(
     }
     const { type, src, to, delay } = action as unknown as BuiltIn;
     if (type === "xstate.spawnChild") {
+      addChild(src);
       if (typeof src === "string") check(place, "actor", src);
       else if (nameOf(machine, src) === undefined) {
         const text =
@@ -105,6 +128,7 @@ function problemsIn(
     for (const action of actions) checkAction(place, action);
     checkGuard(place, guard);
   }
+  for (const { src } of [node.config.invoke ?? []].flat()) addChild(src);
   for (const { src } of node.invoke) {
     if (!src.startsWith("xstate.invoke.")) check(node.id, "actor", src);
   }

@@ -12,6 +12,7 @@ import {
   fromTransition,
   not,
   sendParent,
+  spawnChild,
   stateIn,
 } from "xstate";
 import { reasonOf } from "../../src/protocol/general/reason.ts";
@@ -125,6 +126,35 @@ Deno.test("spawn refuses a machine with names that it doesn't implement", async 
       ),
     /on go: the action "undefined" is not implemented/,
   );
+});
+
+Deno.test("spawn and host refuse a name whose implementation is undefined, or that a child lacks", async () => {
+  await using all = new Replicas();
+  const node: Node = await all.start();
+  const child = createMachine({ id: "till", entry: "greet" });
+  const inline = createMachine({ invoke: { src: child } });
+  const named = createMachine({ invoke: { src: "child" } }, {
+    actors: { child },
+  });
+  const error = /till, entry: the action "greet" is not implemented/;
+  for (
+    const machine of [
+      child.provide({ actions: { greet: undefined } }),
+      inline,
+      named,
+      createMachine({ invoke: [{ src: named }] }),
+      createMachine({ entry: spawnChild(inline) }),
+    ]
+  ) {
+    assert.throws(() => node.spawn("a", machine), error);
+    assert.throws(() => node.host("a", machine), error);
+    assert.throws(() => node.host("a", machine, { store: false }), error);
+  }
+  const provided = named.provide({
+    actors: { child: child.provide({ actions: { greet() {} } }) },
+  });
+  node.spawn("a", provided);
+  node.host("b", provided);
 });
 
 Deno.test("spawn accepts provided names, and what only a durable actor can't do", async () => {
