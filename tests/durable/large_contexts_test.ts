@@ -8,6 +8,9 @@ import { type View, World } from "./world.ts";
 Deno.test("one undefined doesn't make a durable actor write its rows piece by piece", async () => {
   const rows = Array.from({ length: 300 }, (_, id) => ({ id, tags: ["new"] }));
   const order = createMachine({
+    types: {
+      context: {} as { edits: number; rows: object; coupon: undefined },
+    },
     id: "order",
     context: () => ({ edits: 0, rows, coupon: undefined }),
     on: {

@@ -208,6 +208,7 @@ export class Site {
       clock: this.cluster.sim.clock,
       batches: this.way === "batches",
       socket: this.way === "socket",
+      ...this.way === "socket" && { publicSocket: true },
       limits,
       onError: (error) => this.errors.push(error),
     });
