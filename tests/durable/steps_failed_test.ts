@@ -8,7 +8,7 @@ import { problemsOf } from "rookery";
 import { connect } from "rookery/client";
 import { fromDurable, fromSteps, logOf } from "rookery/durable";
 import { serve } from "rookery/serve";
-import { assign, createMachine, toPromise } from "xstate";
+import { assign, createMachine, spawnChild, toPromise } from "xstate";
 import { Run } from "../../src/explore/run.ts";
 import { testOf } from "../explore/shop.ts";
 import { Replicas } from "./replicas.ts";
@@ -61,6 +61,19 @@ Deno.test("a function that has compensated fails at once, and pages nobody", asy
   assert.deepEqual(await sim.settle(problemsOf(node)), []);
   const types = shop.events.map(({ type }) => type);
   assert.deepEqual(types.filter((it) => /crash|susp|warn/.test(it)), []);
+});
+
+Deno.test("functions that fail are counted, and a node warns if none succeeds", async () => {
+  await using shop = saga();
+  const node = await shop.open(), { sim } = shop;
+  for (let n = 0; n < 20; n++) {
+    await sim.settle(node.actor("ship", `${n}`).create());
+    await sim.advanceAsync(10_000);
+  }
+  const problems = await sim.settle(problemsOf(node));
+  assert.deepEqual(problems.map(({ severity, text }) => [severity, text]), [
+    ["warning", "fails each time: Card declined"],
+  ]);
 });
 
 Deno.test("result() rejects with any value that the function has thrown", async () => {
@@ -165,21 +178,90 @@ Deno.test("the parent of a function that has failed gets its error", async () =>
     });
   const actions = assign(({ event }) => ({ code: event.error.code }));
   node.host("careful", parent({ onError: { target: "failed", actions } }));
-  node.host("careless", parent({}));
+  const guard = () => false;
+  node.host("picky", parent({ onError: { target: "failed", guard } }));
   const careful = await shop.create(node, "careful", 5_000);
   assert.equal(await sim.settle(careful.result()), "declined");
   assert.deepEqual(await shop.store.list({ type: "ship", limit: 9 }), []);
 
-  const careless = await shop.create(node, "careless", 20 * 60_000);
-  await assert.rejects(sim.settle(careless.result()), {
+  const picky = await shop.create(node, "picky", 20 * 60_000);
+  await assert.rejects(sim.settle(picky.result()), {
     code: "parked",
     message: /Card declined/,
   });
   const [child] = await shop.store.list({ type: "ship", limit: 9 });
   await assert.rejects(
     sim.settle(node.actor("ship", child!.id.slice("ship/".length)).retry()),
-    /Handle it with onError in careless\/1/,
+    /Handle it with onError in picky\/1/,
   );
+});
+
+Deno.test("a child whose parent has no onError is parked, and its retry lets the parent go on", async () => {
+  let isSoldOut = true;
+  await using shop: Shop = new Shop(async ({ step }) => {
+    await step("pay", shop.work("pay"));
+    if (isSoldOut) throw new Error("Sold out");
+  });
+  const node = await shop.open(), { sim } = shop;
+  node.host(
+    "account",
+    createMachine({
+      entry: spawnChild("ship"),
+      initial: "open",
+      states: {
+        open: { on: { "xstate.done.actor.*": "closed" } },
+        closed: { type: "final" },
+      },
+      output: 7,
+    }, { actors: { ship: fromDurable("ship") } }),
+  );
+  const account = await shop.create(node, "account", 20 * 60_000);
+  assert.equal((await shop.store.counts("account"))[0]!.status, "active");
+  const [child] = await shop.store.list({ type: "ship", limit: 9 });
+  assert.equal(child!.status, "parked");
+  isSoldOut = false;
+  await sim.settle(node.actor("ship", child!.id.slice("ship/".length)).retry());
+  assert.equal(await sim.settle(account.result()), 7);
+  assert.deepEqual(shop.ran, ["pay"]);
+});
+
+for (const [badMs, status] of [[60_000, "active"], [1_200_000, "parked"]]) {
+  Deno.test(`a function that throws before it is back at its finished steps is ${status} after ${badMs} ms`, async () => {
+    let hasKey = true;
+    await using shop: Shop = new Shop(async ({ step }) => {
+      if (!hasKey) throw new Error("CARRIER_KEY is not set");
+      await step("pay", shop.work("pay"));
+      return await step("ship", shop.work("ship", 5_000));
+    });
+    const old = await shop.open(), { sim } = shop;
+    await shop.create(old, "ship", 1_000);
+    shop.kill(old);
+    hasKey = false;
+    const ship = (await shop.open()).actor("ship", "1");
+    await sim.advanceAsync(Number(badMs));
+    assert.equal((await shop.store.counts("ship"))[0]!.status, status);
+    hasKey = true;
+    if (status === "parked") await sim.settle(ship.retry());
+    await sim.advanceAsync(120_000);
+    assert.equal(await sim.settle(ship.result()), "ship");
+    assert.deepEqual(shop.ran, ["pay", "ship", "ship"]);
+  });
+}
+
+Deno.test("a function from which a deployment has removed an early step can still fail", async () => {
+  let isOld = true;
+  await using shop: Shop = new Shop(async ({ step }) => {
+    if (isOld) await step("log", shop.work("log"));
+    await step("stock", shop.work("stock", 5_000));
+    throw new Error("Sold out");
+  });
+  const old = await shop.open();
+  await shop.create(old, "ship", 1_000);
+  shop.kill(old);
+  isOld = false;
+  const ship = (await shop.open()).actor("ship", "1");
+  await shop.sim.advanceAsync(120_000);
+  await assert.rejects(shop.sim.settle(ship.result()), { message: "Sold out" });
 });
 
 Deno.test("a loop over the log of a function ends when that fails", async () => {

@@ -38,7 +38,7 @@ Deno.test("a run that throws before it reaches a final failure reports its own e
   assert.equal(await shop.retried("card"), "");
   const ship = (await shop.open()).actor("ship", "1");
   const { text } = await shop.sim.settle(ship.waiting());
-  assert.match(text, /^Has failed: No settings/);
+  assert.match(text, /^Parked.*No settings/);
   await shop.sim.settle(ship.retry());
   await shop.sim.settle(ship.result());
   assert.deepEqual(shop.ran, []);
