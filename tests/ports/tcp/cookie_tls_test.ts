@@ -133,7 +133,7 @@ Deno.test({
   await using node = await start("web", { erl_epmd_port: port });
   await assert.rejects(node.connect("peer@127.0.0.2"), {
     reason: "tls_refused",
-    message: /tls: false/,
+    message: /tls: false.*upgrade it/,
   });
   // Both attempts began with a TLS handshake.
   assert.deepEqual(firstBytes, [22, 22]);
