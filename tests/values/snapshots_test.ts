@@ -3,6 +3,8 @@ import assert from "node:assert/strict";
 import { reply } from "rookery";
 import { fromSteps } from "rookery/durable";
 import { assign, createMachine } from "xstate";
+import { resultTerm } from "../../src/protocol/erlang/result_term.ts";
+import { runView } from "../../src/serve/writable.ts";
 import { kinds, testKinds } from "../postpone/cluster.ts";
 
 class Amount {
@@ -52,6 +54,26 @@ testKinds(
         assert.deepEqual(structuredClone(each), { currency: "EUR" });
       }
     }
+  },
+);
+
+testKinds(
+  ["keyed"],
+  "what is left of an instance counts as a record in comparisons, for Erlang and in views",
+  async (cluster) => {
+    const { actor } = await cluster.run(
+      createMachine({ context: () => ({ total: new Price() }) }),
+    );
+    const snapshot = await cluster.settle(actor.snapshot());
+    const plain = { total: { currency: "EUR" } };
+    assert.equal(snapshot.context.total.constructor, Object);
+    assert.deepEqual(resultTerm(snapshot.context), resultTerm(plain));
+    runView(snapshot, ({ context }) => delete context.total.currency);
+    assert.equal(snapshot.context.total.currency, "EUR");
+    assert.throws(
+      () => runView(snapshot, ({ context }) => context.total.cents),
+      /Cannot read context\.total\.cents/,
+    );
   },
 );
 

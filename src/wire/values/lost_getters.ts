@@ -4,16 +4,20 @@
  *
  * @module
  */
+import { registerClass } from "./classes.ts";
 
 /** The path of the instance in the value that has lost it, and the names of its getters. */
-export type Lost = readonly [path: string, names: readonly string[]];
+type Lost = readonly [path: string, names: readonly string[]];
 
-/** Unlike a plain object, it keeps its getters when it is sent on or stored. */
+const LOST = "rookery.lost";
+
+/** Unlike a plain object, it keeps its getters when it is copied, sent on or stored. */
 export class Incomplete {
   readonly #lost: Lost;
 
-  constructor(lost: Lost) {
+  constructor(fields: object, lost: Lost) {
     const [path, names] = this.#lost = lost;
+    Object.defineProperties(this, Object.getOwnPropertyDescriptors(fields));
     for (const name of names) {
       const get = (): never => {
         throw new TypeError(
@@ -24,8 +28,18 @@ export class Incomplete {
     }
   }
 
-  static lostOf(value: object): Lost | undefined {
-    return #lost in value ? value.#lost : undefined;
+  static {
+    // Strict comparisons in tests would tell it from a plain object by its constructor.
+    Reflect.deleteProperty(this.prototype, "constructor");
+    registerClass(LOST, this, {
+      encode: (instance) => ({ ...instance, [LOST]: instance.#lost }),
+      decode: ({ [LOST]: lost, ...fields }) => new this(fields, lost),
+    });
+  }
+
+  /** Erlang callers get this. */
+  toJSON(): object {
+    return { ...this };
   }
 }
 
