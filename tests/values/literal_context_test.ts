@@ -10,15 +10,17 @@ const first = () => ({
   set: new Set<number>(),
   date: new Date(0),
   bytes: Buffer.from([0]),
+  link: new URL("https://example.test/"),
 });
 
-function spoil({ deep, map, set, date, bytes }: any): void {
+function spoil({ deep, map, set, date, bytes, link }: any): void {
   deep.list[0].n++;
   deep.list.push(1);
   map.get("a").n++;
   set.add(1);
   date.setTime(1);
   bytes[0]++;
+  link.searchParams.append("page", "2");
 }
 
 testKinds(
@@ -100,6 +102,28 @@ testKinds(
     host.spawn("shop", machine);
     createActor(machine).start().stop();
     assert.deepEqual(isLiteral, [false, true, true]);
+  },
+);
+
+testKinds(
+  ["keyed"],
+  "a machine gets a copy if it spawns itself, or is made from the config of one that runs",
+  async (cluster) => {
+    const lists: unknown[] = [], literal: unknown[] = [];
+    const folder: any = createMachine({
+      context: { files: literal },
+      entry: ({ context }) => lists.push(context.files),
+      on: { nest: { actions: assign(({ spawn }) => (spawn(folder), {})) } },
+    });
+    const { actor, host } = await cluster.run(folder);
+    await cluster.settle(actor.ask({ type: "nest" }));
+    host.host("archive", createMachine({ ...folder.config }), { store: false });
+    await cluster.settle(host.actor("archive", "1").snapshot());
+    assert.deepEqual(lists.map((list) => list === literal), [
+      false,
+      false,
+      false,
+    ]);
   },
 );
 
