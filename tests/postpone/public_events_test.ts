@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { fromGroup, postpone } from "rookery";
 import * as v from "valibot";
 import { assign, createMachine, raise } from "xstate";
-import { kinds, testKinds } from "./cluster.ts";
+import { kinds, testKinds, upTo } from "./cluster.ts";
 
 const note: any = assign(({ context, event }: any) => ({
   seen: [...context.seen, event.members?.length ?? event.present ?? event.type],
@@ -42,6 +42,41 @@ for (const type of ["*", "rookery.*", "rookery.members"]) {
     },
   );
 }
+
+testKinds(
+  kinds,
+  "only the latest snapshot of each member waits, so a lively group leaves room for callers",
+  async (cluster) => {
+    const noteCount = assign(({ context, event }: any) => ({
+      seen: [...context.seen, [event.name, event.snapshot.context.count]],
+    }));
+    const { actor, caller } = await cluster.run(
+      busyWith({ "*": postpone }, {
+        invoke: { src: fromGroup("meters") },
+        on: {
+          "rookery.snapshot": { actions: noteCount },
+          read: { actions: () => {} },
+        },
+      }),
+      { postponedMax: 10 },
+    );
+    const meter = createMachine({
+      context: { count: 0 },
+      on: { set: { actions: assign({ count: ({ event }) => event.count }) } },
+    });
+    actor.send({ type: "wake" });
+    const [gas] = ["gas", "water"]
+      .map((name) => caller.spawn(name, meter, { groups: ["meters"] }));
+    for (const count of upTo(20)) {
+      gas!.send({ type: "set", count });
+      await cluster.advance(500);
+    }
+    const read = actor.ask({ type: "read" });
+    actor.send({ type: "open" });
+    const { context } = await cluster.settle(read);
+    assert.deepEqual(context.seen, [["water", 0], ["gas", 20]]);
+  },
+);
 
 testKinds(
   kinds,
@@ -103,6 +138,29 @@ for (const [form, save] of Object.entries(postponing)) {
       await cluster.settle(actor.ask({ type: "open" }));
       await cluster.advance(1_000);
       assert.deepEqual((await cluster.contextOf(actor)).seen, ["save", "save"]);
+    },
+  );
+
+  testKinds(
+    kinds,
+    `an event that its own step raises again waits for postpone ${form}`,
+    async (cluster) => {
+      const again = raise(({ event }: any) => event);
+      const { actor } = await cluster.run(busyWith({}, {
+        initial: "new",
+        on: { save: { actions: note } },
+        states: {
+          new: { on: { save: { target: "busy", actions: again } } },
+          busy: { on: { save, open: "idle" } },
+          idle: {},
+        },
+      }));
+      actor.send({ type: "save" });
+      await cluster.advance(1_000);
+      assert.deepEqual((await cluster.contextOf(actor)).seen, []);
+      await cluster.settle(actor.ask({ type: "open" }));
+      await cluster.advance(1_000);
+      assert.deepEqual((await cluster.contextOf(actor)).seen, ["save"]);
     },
   );
 }
