@@ -25,6 +25,8 @@ export class AcceptedSocket {
     received: (bytes) => this.#owner?.received(bytes),
     drained: () => this.#owner?.drained(),
     closed: (failure) => this.#owner?.closed(failure),
+    exiting: () => this.#owner?.exiting?.(),
+    unsent: () => this.#owner?.unsent?.(),
   };
 
   /**
