@@ -63,6 +63,11 @@ Deno.test("a node that other hosts can reach refuses a short cookie, and says ho
     start("a@127.0.0.1", { address: "0.0.0.0", tls: true }),
     /set distribution\.address to 127\.0\.0\.1$/,
   );
+  // With only the address changed, it would start, but not dial nodes with names like its own.
+  await assert.rejects(
+    start("a@192.0.2.1", { address: "0.0.0.0" }),
+    /set distribution\.address to 127\.0\.0\.1, and end the node's name with/,
+  );
   assert.equal(bound.length, 0);
   await using _ = await start("a@192.0.2.1", { cookie: `${cookie}.` });
   assert(bound.includes("0.0.0.0"));

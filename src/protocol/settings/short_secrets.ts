@@ -7,7 +7,7 @@
 import type { Clock } from "../../ports/world.ts";
 import { familyOf, isLoopback } from "../../wire/addresses.ts";
 import type { Secret } from "../../wire/secret.ts";
-import { listenAddresses } from "../distribution/listening.ts";
+import { listenAddresses, loopbackOf } from "../distribution/listening.ts";
 import type { ResolvedDistribution } from "../distribution/settings.ts";
 import type { ResolvedOverlay } from "../overlay/settings.ts";
 import { type Finding, SettingsError } from "./checks.ts";
@@ -99,11 +99,14 @@ export function exposedCookie(
   isHostGiven: boolean,
 ): readonly Finding[] {
   if (listenAddresses(node, settings).every(isLoopback)) return [];
-  const toStayLocal = settings.address !== undefined
-    ? "set distribution.address to 127.0.0.1"
-    : isHostGiven
+  // Nodes dial the host in a name, so a loopback address alone doesn't suffice.
+  const toRename = isHostGiven
     ? "end the node's name with @127.0.0.1"
     : "set the topology's multicast_if to 127.0.0.1 (--multicast-if 127.0.0.1)";
+  const toStayLocal = [
+    settings.address !== undefined && "set distribution.address to 127.0.0.1",
+    !loopbackOf(node) && toRename,
+  ].filter(Boolean).join(", and ");
   return findingsFor(settings.cookie, ["distribution", "cookie"], toStayLocal);
 }
 
