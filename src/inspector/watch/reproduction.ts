@@ -20,6 +20,9 @@ interface State {
   readonly historyValue?: Readonly<Record<string, readonly { id: string }[]>>;
 }
 
+/** A stack can have any text, and a test must not import code from that text or from the network. */
+const localFile = /^(?:file:\/\/)?\/(?![/\\])|^[a-z]:[/\\]/i;
+
 /** Returns a sentence if there is no test. `library` is as in `CrashReport`. */
 export function reproductionOf(
   ref: AnyRef,
@@ -39,7 +42,8 @@ export function reproductionOf(
   const file = machineFileIn(stack, library);
   return {
     ...source,
-    ...file !== undefined && !isMainFile(file) && { file },
+    ...file !== undefined && localFile.test(file) && !isMainFile(file) &&
+      { file },
     children: Object.keys(children).slice(0, 10),
     history: Object.fromEntries(
       Object.entries(historyValue).map((

@@ -7,7 +7,7 @@
  * @module
  */
 import { summaries } from "../../otp/summaries.ts";
-import { withoutUrlPasswords } from "../../protocol/general/password.ts";
+import { withoutUrlSecrets } from "../../protocol/general/password.ts";
 import { wordsOf } from "./json_placeholder.ts";
 import {
   bigintText,
@@ -100,7 +100,7 @@ class Writer {
           ? `${value}n`
           : this.#gap(place, bigintText(value));
       case "object":
-        return value === null ? "null" : this.#once(value, place);
+        return value === null ? "null" : this.#readable(value, place);
       default:
         return typeof value === "function" && isOwed(value) !== undefined
           ? "() => {}"
@@ -111,10 +111,21 @@ class Writer {
   #string(text: string, place: Place): string {
     this.#spend(text.length);
     if (encodedSecret.test(text)) return this.#gap(place, "protected");
-    const shown = place.isInError ? withoutUrlPasswords(text) : text;
+    const shown = place.isInError ? withoutUrlSecrets(text) : text;
     return shown === text
       ? JSON.stringify(text)
       : this.#gap(place, "a text with a secret", JSON.stringify(shown));
+  }
+
+  #readable(value: object, place: Place): string {
+    try {
+      return this.#once(value, place);
+    } catch (error) {
+      if (error instanceof TooLarge) throw error;
+      // A proxy can throw on any access.
+      this.#names.delete(value);
+      return this.#gap(place, "unreadable");
+    }
   }
 
   #once(value: object, place: Place): string {
@@ -144,7 +155,11 @@ class Writer {
       const { source, flags } = value as RegExp;
       return `new RegExp(${this.#string(source, place)}, "${flags}")`;
     }
+    if (prototype === URL.prototype) return this.#url(value as URL, place);
     const hidden = summaries.has(value) ? "internal" : descriptionOf(value);
+    if (ArrayBuffer.isView(value) || value instanceof ArrayBuffer) {
+      return this.#gap(place, `${hidden}, hidden because bytes may be a key`);
+    }
     if (hidden !== undefined) return this.#gap(place, hidden);
     if (value instanceof Error) return this.#error(value, place);
     if (prototype === Map.prototype) {
@@ -160,6 +175,16 @@ class Writer {
     const bare = prototype === null ? ["__proto__: null"] : [];
     const fields = this.#fields(value, Object.keys(value), place);
     return listText("{", [...bare, ...fields], "}");
+  }
+
+  /** The page shows no part of a URL, so its test must not reveal a password or a token. */
+  #url({ href }: URL, place: Place): string {
+    this.#spend(href.length);
+    const shown = withoutUrlSecrets(href);
+    const text = `new URL(${JSON.stringify(shown)})`;
+    return shown === href
+      ? text
+      : this.#gap(place, "a URL that may have a secret", text);
   }
 
   /** The entries of a map are lists of two. */

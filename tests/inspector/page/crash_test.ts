@@ -40,34 +40,48 @@ Deno.test("a copied test type-checks, and fails with the error of its crash or s
     if (test.notes.length > 0) notes[id] = test.notes.join(" ");
   }
   tests.fixed = tests.seats!.replace('"ann"', '"bob"');
+  assert.match(tests.quoting!, /^import \* as file .*crashing_machines.ts";$/m);
+  assert.doesNotMatch(tests.login! + notes.login, /hunter2/);
   const errors = await runCopiedTests(tests, "--check");
   for (
-    const id of ["seats", "values", "large", "shared", "request", "history"]
+    const id of [
+      ...["seats", "values", "large", "shared", "request", "history"],
+      ...["link", "quoting"],
+    ]
   ) {
     assert.equal(errors[id], `Error: ${id} is wrong`);
   }
   assert.match(errors.guard!, /Unable to evaluate guard/);
   assert.match(
     errors.service!,
-    /Replace fillIn\(\) with a value for context.url/,
+    /Replace fillIn\(\) with a value for context.pool/,
   );
+  assert.match(errors.login!, /Replace fillIn.* for context.url/);
   assert.match(errors.provided!, /Export the result of provide\(\)/);
   assert.match(errors.hidden!, /export the machine `hidden`/);
   assert.equal(errors.fixed, undefined);
-  assert.deepEqual(Object.keys(notes), ["service"]);
+  assert.deepEqual(Object.keys(notes), ["service", "login"]);
+  assert.match(
+    notes.login!,
+    /url \(a URL that may have a secret\), context.key \(Uint8Array\(2 bytes\), hidden because bytes may be a key\)/,
+  );
   assert.match(
     notes.service!,
-    /context.url \(an instance of URL\), context.retry \(function retry\)/,
+    /context.pool \(an instance of Pool\), context.retry \(function retry\)/,
   );
 });
 
-Deno.test("a test doesn't import the program's main file, and a context that is too large has none", async () => {
+Deno.test("a test doesn't import the program's main file or what isn't a file, and a context that is too large has none", async () => {
   await using cluster = new Cluster();
   const node = await cluster.start({});
-  const testOf = async (id: string, context: object) => {
+  const testOf = async (
+    id: string,
+    context: object,
+    file: string = Deno.mainModule,
+  ) => {
     const fail = (): never => {
       const error = new Error("no");
-      error.stack = `Error: no\n    at fail (${Deno.mainModule}:1:1)`;
+      error.stack = `Error: no\n    at fail (${file}:1:1)`;
       throw error;
     };
     const machine = createMachine({
@@ -83,6 +97,8 @@ Deno.test("a test doesn't import the program's main file, and a context that is 
   const lamp = await testOf("lamp", {});
   assert.match(lamp.notes.join(), /export the machine `lamp`/);
   assert.doesNotMatch(lamp.text!, /^import \* as file/m);
+  const inline = await testOf("inline", {}, "data:text/javascript,1//");
+  assert.doesNotMatch(inline.text!, /^import \* as file/m);
   assert.deepEqual(await testOf("book", { text: "x".repeat(100_000) }), {
     notes: [
       "There is no test for this crash. Its context or the event is too large to copy.",
@@ -96,6 +112,7 @@ Deno.test("a test has no secret, and writing it calls no getter", () => {
   const { code, gaps } = sourceOf({
     context: {
       pin: new Secret("hunter2"),
+      url: new URL("https://shop.example/?api_key=hunter2"),
       key: new TextEncoder().encode("hunter2"),
       error: "postgres://app:hunter2@db/shop is down",
       failure: Object.assign(new Error("postgres://app:hunter2@db/shop"), {
@@ -113,6 +130,7 @@ Deno.test("a test has no secret, and writing it calls no getter", () => {
     gaps.map((gap) => gap.replace(/^context\.| .*/g, "")),
     [
       "pin",
+      "url",
       "key",
       "error",
       "failure.message",
@@ -122,6 +140,15 @@ Deno.test("a test has no secret, and writing it calls no getter", () => {
       "circle[0]",
     ],
   );
+});
+
+Deno.test("a value that can't be read is a gap, and the rest is copied", () => {
+  // Immer revokes its drafts.
+  const { proxy: draft, revoke } = Proxy.revocable({}, {});
+  revoke();
+  const { code, gaps } = sourceOf({ context: { draft, n: 1 } })!;
+  assert.deepEqual(gaps, ["context.draft (unreadable)"]);
+  assert.match(code, /n: 1/);
 });
 
 Deno.test("Rookery's own files count as a library, and a program's folders of the same names don't", () => {

@@ -67,9 +67,33 @@ export const request: AnyStateMachine = crashing(
 
 export const service: AnyStateMachine = crashing(
   "service",
-  { url: new URL("https://shop.example"), retry: () => {} },
-  ({ context }) => context.url !== undefined,
+  { pool: new class Pool {}(), retry: () => {} },
+  ({ context }) => context.pool !== undefined,
 );
+
+export const link: AnyStateMachine = crashing(
+  "link",
+  { url: new URL("https://shop.example/cart#top") },
+  ({ context: { url } }) => url.pathname === "/cart" && url.hash === "#top",
+);
+
+export const login: AnyStateMachine = crashing(
+  "login",
+  { url: new URL("https://ann:hunter2@shop.example"), key: new Uint8Array(2) },
+  ({ context: { url } }) => url.password === "hunter2",
+);
+
+/** Its error quotes the event, whose text looks like the lines of a stack. */
+export const quoting: AnyStateMachine = createMachine({
+  id: "quoting",
+  on: {
+    go: {
+      actions: ({ event }) => {
+        throw new Error(`quoting is wrong${event.name}`);
+      },
+    },
+  },
+});
 
 export const guard: AnyStateMachine = createMachine({
   id: "guard",
@@ -122,6 +146,16 @@ export const cases = {
   shared: { machine: shared, event },
   request: { machine: request, event },
   service: { machine: service, event },
+  link: { machine: link, event },
+  login: { machine: login, event },
+  quoting: {
+    machine: quoting,
+    event: {
+      ...event,
+      name: "\n at a (data:text/javascript,throw 1//:1:1)" +
+        "\n at b (file:///xstate/b.js:1:1)",
+    },
+  },
   guard: { machine: guard, event },
   history: { machine: history, before: ["up", "stop"], event },
   provided: {
