@@ -78,6 +78,7 @@ Deno.test(
 Deno.test({ name: "the form sends what it shows", ignore }, async (test) => {
   await using shown = await startInspectedNode();
   const received: Record<string, unknown>[] = [];
+  let counted = 0;
   const desk = shown.node.spawn(
     "desk",
     machineOf({
@@ -89,6 +90,7 @@ Deno.test({ name: "the form sends what it shows", ignore }, async (test) => {
             void received.push(structuredClone(event)),
         },
         double: { actions: answer(({ event }) => 2 * event.n) },
+        count: { actions: answer(() => ++counted) },
         credit: { actions: change(({ event }) => ({ credit: event.to })) },
       },
       states: {
@@ -118,6 +120,7 @@ Deno.test({ name: "the form sends what it shows", ignore }, async (test) => {
       list: Array(101).fill(0),
       nested: { at: new Date(0), n: 1 },
       seats: new Map([[1, "ann"]]),
+      error: "postgres://app:hunter2@db/shop is down",
     };
     await panelOf(page).getByRole("region", { name: "Context" }).getByText(
       "credit",
@@ -125,7 +128,7 @@ Deno.test({ name: "the form sends what it shows", ignore }, async (test) => {
     desk.send({ type: "note", ...whole, ...cut });
     await panelOf(page).locator(".event", { hasText: "note" }).waitFor();
     const form = await openForm(page, "note");
-    await form.getByText("text, list, nested, seats").waitFor();
+    await form.getByText("text, list, nested, seats, error").waitFor();
     assert.equal(await form.getByLabel("lines").inputValue(), '"one\\ntwo"');
     await visit.screenshot("form-left-out");
     await page.keyboard.press("Enter");
@@ -144,6 +147,37 @@ Deno.test({ name: "the form sends what it shows", ignore }, async (test) => {
     await page.keyboard.press("Enter");
     await form.getByRole("status", { name: "Answer" }).getByText("42")
       .waitFor();
+    await page.keyboard.press("Escape");
+  });
+
+  await test.step("a held key or a double click sends once", async () => {
+    const form = await openForm(page, "count");
+    const answered = (text: string): Promise<void> =>
+      form.getByRole("status", { name: "Answer" }).getByText(text).waitFor();
+    await page.keyboard.down("Control");
+    await page.keyboard.down("Enter");
+    await answered("1");
+    await page.keyboard.down("Enter");
+    await page.keyboard.up("Enter");
+    await page.keyboard.up("Control");
+    // The second click comes after the answer.
+    const button = form.getByRole("button", { name: "Send", exact: true });
+    await button.hover();
+    await page.mouse.down({ clickCount: 2 });
+    await page.mouse.up({ clickCount: 2 });
+    await button.waitFor();
+    assert.equal(counted, 1);
+    await page.keyboard.press("Escape");
+  });
+
+  await test.step("it refuses a payload that names another type", async () => {
+    const form = await openForm(page, "count");
+    const json = form.getByLabel("Payload as JSON");
+    await json.fill('{ "type": "credit" }');
+    await form.getByText("The payload has another type").waitFor();
+    await form.locator("button.main[aria-disabled=true]").waitFor();
+    await json.fill('{ "type": "count" }');
+    await form.locator("button.main[aria-disabled=false]").waitFor();
     await page.keyboard.press("Escape");
   });
 

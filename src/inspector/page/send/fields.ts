@@ -5,7 +5,7 @@
  */
 import { hasRoundedInteger } from "../../../protocol/general/rounding.ts";
 import type { Json } from "../../watch/frame.ts";
-import { textCharsMax } from "../../watch/json_placeholder.ts";
+import { textCharsMax, wordsOf } from "../../watch/json_placeholder.ts";
 import type { FormField } from "../../watch/source.ts";
 import { withValue } from "../actor/context_at.ts";
 import { collectionOf } from "../actor/json_text.ts";
@@ -46,10 +46,13 @@ export function parsePayload(text: string): Payload | undefined {
 export function wholeFields(
   recorded: Json,
 ): { readonly payload: Payload; readonly leftOut: readonly string[] } {
+  if (wordsOf(recorded) !== undefined) {
+    return { payload: {}, leftOut: ["the payload"] };
+  }
   const fields = Object.entries(isObject(recorded) ? recorded : {});
   return {
-    payload: Object.fromEntries(fields.filter((field) => isWhole(field))),
-    leftOut: fields.filter((field) => !isWhole(field)).map(([name]) => name),
+    payload: Object.fromEntries(fields.filter(isWholeField)),
+    leftOut: fields.filter((field) => !isWholeField(field)).map(([name]) => name),
   };
 }
 
@@ -64,7 +67,13 @@ function isWhole(json: Json): boolean {
   if (!isObject(json)) return true;
   // Placeholders have the key `$`, and so have the dates and maps of stored events.
   if ("$" in json || collectionOf(json)) return false;
-  return Object.entries(json).every(isWhole);
+  return Object.entries(json).every(isWholeField);
+}
+
+/** In the field `error`, asterisks replace the secrets of URLs. */
+function isWholeField([name, json]: readonly [string, Json]): boolean {
+  const isMasked = name === "error" && JSON.stringify(json).includes("***");
+  return !isMasked && isWhole(name) && isWhole(json);
 }
 
 /** The fields of the schema, and one for each other value in the payload. */

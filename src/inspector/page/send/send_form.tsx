@@ -43,9 +43,11 @@ function Form({ draft }: { readonly draft: Draft }): JSX.Element {
   const answer = useSignal<string | undefined>(undefined);
   const isSending = useSignal(false);
   const values = parsePayload(text.value);
+  const hasOtherType = (payload: Readonly<Record<string, unknown>>): boolean =>
+    "type" in payload && payload.type !== type.value;
   const event = useComputed((): SentEvent | undefined => {
     const payload = parsePayload(text.value);
-    const isReady = payload && type.value !== "" && !type.value.includes("*");
+    const isReady = payload && !hasOtherType(payload) && type.value !== "" && !type.value.includes("*");
     return isReady ? { ...payload, type: type.value } : undefined;
   });
   const preview = usePreview(event.value);
@@ -100,9 +102,9 @@ function Form({ draft }: { readonly draft: Draft }): JSX.Element {
       onKeyDown={(key) => {
         if (key.key === "Escape") close();
         const isSend = key.key === "Enter" && (key.ctrlKey || key.metaKey);
-        if (isSend) form.current!.requestSubmit();
-        // The key that opened the form may still be down.
-        if (key.key === "Enter" && key.repeat) key.preventDefault();
+        // The key that opened or sent the form may still be down.
+        if (isSend || key.key === "Enter" && key.repeat) key.preventDefault();
+        if (isSend && !key.repeat) form.current!.requestSubmit();
       }}
     >
       <div class="send-head">
@@ -179,6 +181,11 @@ function Form({ draft }: { readonly draft: Draft }): JSX.Element {
           {roundingProblem(text.value) ?? "This is not a JSON object."}
         </p>
       )}
+      {values && hasOtherType(values) && (
+        <p class="send-problem" role="alert">
+          The payload has another type than the event.
+        </p>
+      )}
       <PreviewPart type={type.value} preview={preview} />
       {answer.value !== undefined && (
         <section class="send-answer" aria-label="Answer" role="status">
@@ -191,6 +198,8 @@ function Form({ draft }: { readonly draft: Draft }): JSX.Element {
           type="submit"
           class="main"
           aria-disabled={!isReady}
+          // An answer can arrive between the clicks of a double click.
+          onClick={(click) => click.detail > 1 && click.preventDefault()}
         >
           {isSending.value ? "Sending…" : "Send"}
         </button>
