@@ -82,6 +82,40 @@ Deno.test("a parked actor costs an idle week few searches, and pages once until 
   assert.deepEqual(seen, ["problem_started", "problem_ended"]);
 });
 
+Deno.test("the problems no longer say that an actor is parked, or will try again, once it has recovered", async () => {
+  const { sim, start } = site();
+  await using node = await start();
+  let isDown = true;
+  const charge = fromPromise(() =>
+    isDown ? Promise.reject(new Error("The bank is down")) : Promise.resolve()
+  );
+  const machine = createMachine({ invoke: { src: "charge" } })
+    .provide({ actors: { charge } });
+  node.host("order", machine, {
+    work: { charge: { attempts: 2, pauseMs: 1 } },
+  });
+  node.host("slow", machine, {
+    work: { charge: { attempts: 9, pauseMs: 600_000 } },
+  });
+  const actors = [["order", "1"], ["slow", "1"], ["order", "2"]]
+    .map(([type, key]) => node.actor(type!, key!));
+  const errors = async (): Promise<string[]> => {
+    await sim.advanceAsync(1_000);
+    return (await sim.settle(node.problems()))
+      .filter(({ kind }) => kind === "code_failed")
+      .map(({ subject }) => subject).sort();
+  };
+  for (const actor of actors) await sim.settle(actor.create());
+  assert.deepEqual(await errors(), [
+    "actors/order/1",
+    "actors/order/2",
+    "next attempt of actors/slow/1",
+  ]);
+  isDown = false;
+  for (const actor of actors.slice(0, 2)) await sim.settle(actor.retry());
+  assert.deepEqual(await errors(), ["actors/order/2"]);
+});
+
 Deno.test("each move gives a parked saved actor one attempt, which succeeds after the fix", async () => {
   const { sim, start, problems } = site();
   let attempts = 0;

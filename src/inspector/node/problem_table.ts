@@ -8,7 +8,7 @@ import type { About } from "../../problems/finding.ts";
 import { type CurrentProblem, groupsOf } from "../../problems/table.ts";
 import type { Clock } from "../../ports/world.ts";
 import type { ProblemLink, ProblemTable } from "../watch/problems.ts";
-import type { Waiting } from "../../api/durable_waiting.ts";
+import { isParking } from "../../problems/detectors/recoveries.ts";
 import { textOf } from "../../problems/wording.ts";
 import { match } from "../../problems/match.ts";
 
@@ -21,78 +21,30 @@ const refreshMs = 30_000;
 /** The same after an actor has recovered. The node reuses a count for this long. */
 const recountMs = 5_000;
 
-/** How long a viewer waits for the store to confirm rows, in ms. A store that hangs must not hide the problems. */
-const checkMs = 500;
-
 export interface ProblemSource {
   refresh(): Promise<void>;
-  readonly detectors: { list(): readonly CurrentProblem[] };
+  readonly detectors: {
+    confirm(): Promise<void>;
+    list(): readonly CurrentProblem[];
+  };
 }
 
-/** Says what a durable actor waits for; undefined if this node doesn't host it. */
-export type WaitingOf = (id: string) => Promise<Waiting> | undefined;
-
-/**
- * A node's table keeps an error for five minutes, also if its actor has recovered, perhaps on another node. So the rows that
- * say that a durable actor is parked, or will try again, are compared with the store.
- */
 export function problemReader(
   source: ProblemSource,
   clock: Clock,
-  waitingOf: WaitingOf,
 ): () => Promise<ProblemTable> {
-  let dueAtMs = -Infinity;
-  let outdated = new Set<string>();
-  let checking: Promise<void> | undefined;
-  const check = async (all: readonly CurrentProblem[]): Promise<void> => {
-    const found = await Promise.all(
-      all.filter(isAboutRecovery).slice(0, rowsMax).map(async (problem) =>
-        await isOver(problem, waitingOf) ? [occurrenceOf(problem)] : []
-      ),
-    );
-    const before = outdated;
-    outdated = new Set(found.flat());
-    if (outdated.isSubsetOf(before)) return;
-    // The number of parked actors has changed too.
-    dueAtMs = Math.min(dueAtMs, clock.nowMs() + recountMs);
-  };
+  let dueAtMs = -Infinity, parked = 0;
   return async () => {
     if (clock.nowMs() >= dueAtMs) {
       dueAtMs = clock.nowMs() + refreshMs;
       await source.refresh();
     }
-    const all = source.detectors.list();
-    const late = Promise.withResolvers<void>();
-    const timer = clock.setTimeout(late.resolve, checkMs);
-    checking ??= check(all).finally(() => checking = undefined);
-    await Promise.race([checking, late.promise])
-      .finally(() => clock.clearTimeout(timer));
-    const current = all.filter((it) => !outdated.has(occurrenceOf(it)));
-    return tableOf(current, clock.wallMs());
+    await source.detectors.confirm();
+    const all = source.detectors.list(), before = parked;
+    parked = all.filter(isParking).length;
+    if (parked < before) dueAtMs = Math.min(dueAtMs, clock.nowMs() + recountMs);
+    return tableOf(all, clock.wallMs());
   };
-}
-
-function occurrenceOf({ serial, count }: CurrentProblem): string {
-  return `${serial} ${count}`;
-}
-
-function isAboutRecovery({ kind, cause }: CurrentProblem): boolean {
-  return kind === "code_failed" && (cause.code === "suspended" ||
-    cause.code === "crashed" && cause.reason.startsWith("parked until"));
-}
-
-async function isOver(
-  { about, cause }: CurrentProblem,
-  waitingOf: WaitingOf,
-): Promise<boolean> {
-  if (!("actor" in about)) return false;
-  const waiting = await waitingOf(about.actor.replace(/^actors\//, ""));
-  if (!waiting || waiting.for === "store") return false;
-  if (cause.code !== "suspended") return waiting.for !== "operator";
-  if (waiting.for === "operator") return true;
-  const steps = waiting.steps ?? [];
-  return !("error" in waiting) && waiting.for !== "limit" &&
-    !steps.some(({ status, error }) => status !== "done" && error);
 }
 
 /** The node's own text has the pause as it was at the failure. */

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { Waiting } from "../../api/durable_waiting.ts";
 import type { Waiter } from "../../otp/postponed_counts.ts";
 
 export interface Sources {
@@ -31,6 +32,8 @@ export interface DurableState {
   unhosted(): readonly { type: string; isElsewhere: boolean }[];
   /** The types for which events are stuck in outboxes. */
   awaited(): readonly string[];
+  /** Reads what a durable actor waits for, and never rejects. Undefined if this node doesn't host its type. */
+  waiting(actor: string): Promise<Waiting> | undefined;
   /** Reads the postponed events in the row of a durable or saved actor. */
   postponed(actor: string): Promise<readonly Waiter[]>;
 }

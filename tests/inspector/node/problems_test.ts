@@ -72,11 +72,11 @@ Deno.test("noise in one bucket hides no other, and viewers rarely make the node 
     {
       refresh: () => Promise.resolve(void reads++),
       detectors: {
+        confirm: () => Promise.resolve(),
         list: () => [...Array(999).fill("noise"), "bug"].map(problem),
       },
     },
     sim.clock,
-    () => undefined,
   );
   const { rows, unlisted } = await read();
   assert.deepEqual([rows.length, unlisted, rows[1]!.subject], [
