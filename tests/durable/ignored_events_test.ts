@@ -131,6 +131,18 @@ Deno.test("an event behind a first one that accepts has rejected is kept", async
   assert.deepEqual(kept.map(({ type }) => type), ["pay", "ship"]);
 });
 
+Deno.test("an unrelated refusal doesn't extend the two weeks behind a refused event", async () => {
+  await using shop = new Orders();
+  for (const word of ["pay!", "rename!", "ship"]) {
+    const node = await shop.open();
+    await shop.sim.settle(node.actor("order", "1").enqueue(eventOf(word)));
+    const kept = (await shop.kept("order")).map(({ type }) => type);
+    assert.equal(kept.includes(eventOf(word).type), word !== "ship");
+    await shop.sim.settle(node.stop());
+    await shop.sim.advanceAsync(8 * 24 * 60 * 60_000);
+  }
+});
+
 Deno.test("a deletion forgets that an event was refused", async () => {
   await using shop = new Orders();
   const actor = (await shop.open()).actor("order", "1");
