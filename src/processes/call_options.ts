@@ -4,6 +4,7 @@
  *
  * @module
  */
+import type { AskOptions } from "../api/actors.ts";
 import { refuseUnknownOptions } from "../otp/options.ts";
 
 /** A step of a workflow may pass its arguments on as options. A call that has no use for one of them ignores it. */
@@ -42,6 +43,22 @@ export function checkOptions(
     "signal",
     ...more,
   ]);
+}
+
+/**
+ * Checks the options of a call that waits, and returns its time limit.
+ *
+ * @throws If an option is invalid, or the signal has aborted.
+ */
+export function timeLimitOf(
+  options: AskOptions | undefined,
+  defaultMs: number,
+): number {
+  checkOptions(options);
+  const { timeoutMs = defaultMs, signal } = options ?? {};
+  if (!(timeoutMs >= 0)) throw new RangeError(`Cannot wait ${timeoutMs} ms`);
+  signal?.throwIfAborted();
+  return timeoutMs;
 }
 
 function isClient(value: unknown): boolean {
