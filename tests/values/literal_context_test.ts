@@ -10,16 +10,18 @@ const first = () => ({
   set: new Set<number>(),
   date: new Date(0),
   bytes: Buffer.from([0]),
+  buffer: new ArrayBuffer(1),
   link: new URL("https://example.test/"),
 });
 
-function spoil({ deep, map, set, date, bytes, link }: any): void {
+function spoil({ deep, map, set, date, bytes, buffer, link }: any): void {
   deep.list[0].n++;
   deep.list.push(1);
   map.get("a").n++;
   set.add(1);
   date.setTime(1);
   bytes[0]++;
+  new Uint8Array(buffer)[0]!++;
   link.searchParams.append("page", "2");
 }
 
