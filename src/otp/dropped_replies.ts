@@ -15,13 +15,15 @@ const VALUES_MAX = 500;
 interface Actor {
   readonly system: { readonly actionsRunning?: number };
   readonly _parent?: Actor;
-  readonly _snapshot: { readonly status: string };
+  readonly _snapshot: { readonly status: string; readonly output?: unknown };
 }
 
 /** Call it with the context or input of a child that has ended, and with each event that has waited there. */
 export function reviewReplies(child: object, state: unknown): void {
   const replies = repliesIn(state, VALUES_MAX);
   if (replies.size === 0) return;
+  // What it has returned can go anywhere.
+  const { output } = (child as Actor)._snapshot;
   let root = child as Actor;
   while (root._parent?.system === root.system) root = root._parent;
   // The parent may still answer, or keep the function, in the step that this end causes.
@@ -29,7 +31,7 @@ export function reviewReplies(child: object, state: unknown): void {
     const { _snapshot: snapshot, system } = root;
     if (snapshot.status !== "active" || system.actionsRunning) return;
     const events = postponedOf(root)?.all().map(({ event }) => event);
-    const kept = repliesIn([root, events], Infinity);
+    const kept = repliesIn([root, events, output], Infinity);
     for (const reply of replies) {
       if (!kept.has(reply)) requestFor(reply)!.dropped!();
     }

@@ -103,6 +103,28 @@ const tellsSold = sendParent(
 
 const opens = does(forwardTo("child"), answer(() => null));
 
+/** Lets `buy` and `note` wait until `open`. `decide` answers the latest `buy`. */
+function lateShop(): AnyStateMachine {
+  return machineOf({
+    initial: "closed",
+    states: {
+      closed: { on: { buy: postpone, note: postpone, open: "open" } },
+      open: { on: { buy: does(keep), note: does(log), close: "closed" } },
+    },
+    on: { decide: does(late(() => "sold")) },
+  });
+}
+
+/** Asks `pay`, which `pass` turns into a copy of the type `charge`. */
+function copying(pass: (copy: never) => unknown): Case {
+  const copy = ({ event }: Step) => ({ ...event, type: "charge" });
+  return {
+    machine: on({ pay: does(pass(copy as never)), charge: does(byHand) }),
+    asks: ["pay", "pay"],
+    outcomes: [1, 2],
+  };
+}
+
 const cases: Record<string, Case> = {
   "each of three callers gets the snapshot of its own step": {
     machine: on({ draw: does(log) }),
@@ -727,6 +749,85 @@ const cases: Record<string, Case> = {
     ),
     asks: ["pay", "pay", "pay"],
     outcomes: ["unanswered", 2, "unanswered"],
+  },
+  "a child that answers late makes no request of another type that it postpones":
+    {
+      machine: parentOf(lateShop(), ["buy", "note", "open", "decide"]),
+      asks: ["note", "buy", "open", "decide", "note"],
+      outcomes: [[], "sold", [], [], []],
+    },
+  "an ask rejects when the child that has postponed it forgets its reply": {
+    machine: parentOf(
+      shop(enqueueActions(({ enqueue, event }) => {
+        if (Object(event).n === 2) enqueue(answer(() => "sold") as never);
+      })),
+      ["open"],
+      {
+        buy: [
+          { guard: () => false, actions: logAndAnswer },
+          does(forwardTo("child")),
+        ],
+      },
+    ),
+    asks: ["buy", "buy", "open"],
+    outcomes: ["unanswered", "sold", []],
+  },
+  "a child that postpones a request answers it within enqueueActions": {
+    machine: parentOf(
+      shop(enqueueActions(({ enqueue }) => enqueue(answer(() => 0) as never))),
+      ["buy", "open"],
+    ),
+    asks: ["buy", "open"],
+    outcomes: [0, []],
+  },
+  "a child that has answered by hand does so for a request that it postpones": {
+    machine: parentOf(shop(byHand), ["buy", "open"], {
+      shut: does(sendTo("child", { type: "close" })),
+    }),
+    asks: ["open", "buy", "shut", "buy", "open"],
+    outcomes: [[], 2, [], 4, []],
+  },
+  "a grandchild answers a request that has waited at the child": {
+    machine: parentOf(
+      shop(forwardTo("till"), {
+        invoke: { id: "till", src: on({ buy: does(...logAndAnswer) })() },
+      }),
+      ["buy", "open"],
+    ),
+    asks: ["buy", "open"],
+    outcomes: [1, []],
+  },
+  "a raised copy of an event has its reply": copying(raise),
+  "a copy that is raised within enqueueActions has its reply": copying((copy) =>
+    enqueueActions(({ enqueue, event }) =>
+      enqueue.raise((copy as (step: object) => never)({ event }))
+    )
+  ),
+  "a copy that an actor sends itself has its reply": copying((copy) =>
+    sendTo(({ self }) => self, copy)
+  ),
+  "a promise that returns its reply has passed it on": {
+    machine: on({ find: ".busy", found: does(answer(() => "found")) }, {
+      initial: "idle",
+      states: {
+        idle: {},
+        busy: {
+          invoke: {
+            src: "work",
+            input: ({ event }: Step) => ({ reply: event.reply }),
+            onDone: does(raise(
+              (({ event }: Step) => ({
+                ...event.output,
+                type: "found",
+              })) as never,
+              { delay: 10 },
+            )),
+          },
+        },
+      },
+    }, { work: fromPromise(({ input }) => Promise.resolve(input)) }),
+    asks: ["find"],
+    outcomes: ["found"],
   },
   "postponedMax counts an actor and its children together": {
     machine: parentOf(shop(tellsSold), ["buy"], {
