@@ -971,6 +971,28 @@ testKinds(
   },
 );
 
+testKinds(kinds, "a refusal leaves the running work alone", async (cluster) => {
+  const seen: string[] = [];
+  const work = fromCallback(() => {
+    seen.push("started");
+    return () => seen.push("stopped");
+  });
+  const { actor } = await cluster.run(
+    on({
+      pay: does(answer(refuse)),
+      quit: { target: ".closed", actions: answer(refuse) },
+    }, {
+      initial: "open",
+      states: { open: { invoke: { src: "work" } }, closed: {} },
+    }, { work })(),
+  );
+  for (const type of ["pay", "quit"]) {
+    await assert.rejects(cluster.settle(actor.ask({ type })), /^Error: no$/);
+  }
+  await cluster.advance(5_000);
+  assert.deepEqual(seen, ["started"]);
+});
+
 testKinds(kinds, "an event that was sent has no reply", async (cluster) => {
   const note = change(({ context, event }) => ({
     log: [...context.log, typeof event.reply],
