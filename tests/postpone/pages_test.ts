@@ -13,6 +13,7 @@ import {
   storedKinds,
   upTo,
 } from "./cluster.ts";
+import { change, logAndAnswer, machineOf } from "./machines.ts";
 import {
   plainRequest,
   shop,
@@ -768,5 +769,28 @@ testPages(
     assert.ok(await msOf(cluster, noted) < 500);
     assert.ok(await msOf(cluster, actor.send({ type: "open" })) < 500);
     assert.equal(await cluster.settle(bought), "a");
+  },
+);
+
+testPages(
+  kinds,
+  "a page learns at once that its request has got no answer, and doesn't repeat it",
+  async (site, cluster) => {
+    const sell = change(({ context }) => ({ sold: `${context.sold}a` }));
+    const forgetful = machineOf({
+      context: { sold: "", notes: "" },
+      on: {
+        buy: [{ guard: () => false, actions: logAndAnswer }, { actions: sell }],
+      },
+    });
+    await site.start({}, {}, forgetful);
+    const { actor } = await site.page();
+    const bought = outcomeOf(actor.ask(buy("a")));
+    assert.ok(await msOf(cluster, bought) < 500);
+    assert.equal(await bought, "internal");
+    assert.equal((await cluster.contextOf(site.own)).sold, "a");
+    assert.deepEqual(site.errors.map((error: any) => error.code), [
+      "unanswered",
+    ]);
   },
 );
