@@ -11,6 +11,15 @@ export function perProcess<Value>(name: string, value: Value): Value {
   return values[Symbol.for(`rookery.${name}`)] ??= value;
 }
 
+/** Reports an error that doesn't end an actor. Returns false if it doesn't know the actor. */
+type Reporter = (ref: never, error: Error) => boolean;
+
+/** Each copy of `system.ts` in this process adds its own. */
+export const reporters: Reporter[] = /* @__PURE__ */ perProcess(
+  "reporters",
+  [],
+);
+
 /** Makes `instanceof` accept the instances of every copy of a class. */
 export function acceptCopies(
   type: { readonly prototype: object },

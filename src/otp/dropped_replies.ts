@@ -8,6 +8,7 @@
  */
 import { postponedOf } from "./postponed_events.ts";
 import { REQUEST, requestFor } from "./requests.ts";
+import { hooks } from "./step_hooks.ts";
 
 /** How many values of an ended child are searched. Its context may refer to a large table. */
 const VALUES_MAX = 500;
@@ -37,6 +38,8 @@ export function reviewReplies(child: object, state: unknown): void {
     }
   });
 }
+
+hooks.reviewReplies = reviewReplies;
 
 function repliesIn(state: unknown, valuesMax: number): ReadonlySet<object> {
   const all = functionsIn(state, valuesMax, true);

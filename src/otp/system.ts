@@ -12,6 +12,7 @@
  * @module
  */
 import { Attached } from "./attached.ts";
+import { reporters } from "./copies.ts";
 import { Lifecycle, type LifecycleNotification } from "./lifecycle.ts";
 import type { AnyRef, AnyState, Logic } from "./logic.ts";
 import {
@@ -23,7 +24,6 @@ import {
 } from "./mailbox.ts";
 import { indexTimers, type TimerSystem } from "./timer_index.ts";
 import { requirePrivateMembers } from "./private_members.ts";
-import { reporters } from "./reply_hooks.ts";
 
 type System = AnyRef["system"];
 
@@ -241,6 +241,15 @@ export function reportSurvived(ref: AnyRef, error: Error): boolean {
 }
 
 reporters.push(reportSurvived);
+
+/** Looks at an actor's system, and then at its clock, which all actors in a node's memory share. An owner without a system stands for one. */
+export function attachedToNode<Value>(
+  values: Attached<Value>,
+  owner: object,
+): Value | undefined {
+  const { system = Object(owner) } = Object(owner);
+  return values.get(system) ?? values.get(system._clock ?? {});
+}
 
 /** Advanced. Ends `ref` and its descendants: newest first, children before their parents. Safe to call twice. */
 export function terminate(ref: AnyRef): void {

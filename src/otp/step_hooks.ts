@@ -1,0 +1,20 @@
+/**
+ * What steps do for requests and postponed events. Only a node has those, so `rookery/otp` doesn't load their code. Each
+ * module sets its hook when it is loaded.
+ *
+ * @module
+ */
+
+interface StepHooks {
+  /** These two are set by `requests.ts`. */
+  passReply?: (given: unknown, logic?: object) => void;
+  resumeReply?: (event: unknown, child: object) => (() => void) | undefined;
+  /** Set by `dropped_replies.ts`. */
+  reviewReplies?: (child: object, state: unknown) => void;
+  /** Set by `refusals.ts`. */
+  watchRefusals?: (ref: object) => void;
+  /** Set by `postponed_events.ts`. */
+  holdRaised?: (machine: never, snapshot: never, event: never) => void;
+}
+
+export const hooks: StepHooks = {};
