@@ -101,7 +101,7 @@ Deno.test("the problems no longer say that an actor is parked, or will try again
     .map(([type, key]) => node.actor(type!, key!));
   const errors = async (): Promise<string[]> => {
     await sim.advanceAsync(1_000);
-    return (await sim.settle(node.problems()))
+    return (await sim.settle(problemsOf(node)))
       .filter(({ kind }) => kind === "code_failed")
       .map(({ subject }) => subject).sort();
   };
