@@ -12,7 +12,8 @@ import {
 } from "../../protocol/erlang/event_terms.ts";
 import { type AnyTermType, t } from "../../protocol/erlang/term_type.ts";
 import type { MessagingHost } from "../../protocol/messaging/messaging_host.ts";
-import { reasonForCaller, reasonOf } from "../../protocol/general/reason.ts";
+import { reasonOf } from "../../protocol/general/reason.ts";
+import { reasonTerm } from "../../protocol/messaging/erlang_messages.ts";
 import { Atom, type Encodable, type Term, Tuple } from "../../wire/etf/mod.ts";
 import type { ObservableHandle } from "./observable_handle.ts";
 
@@ -84,9 +85,7 @@ export class ErlangCalls implements EventReader {
         );
       }
       return errorTerm(
-        error instanceof ActorError
-          ? new Atom(error.code)
-          : reasonForCaller(error),
+        error instanceof ActorError ? new Atom(error.code) : reasonTerm(error),
       );
     }
   }
