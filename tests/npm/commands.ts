@@ -53,6 +53,7 @@ const withoutNode: Cases = {
   "new project": /cd project/,
   "check rookery.jsonc": /is valid/,
   "completions bash": /complete /,
+  "certificates keys --cookie tried-only-in-this-test": /Wrote ca\.pem/,
   "durable migrate --store doors.db": /up to date/,
   "durable list --store doors.db": /door\/3 +active +ajar/,
   "durable counts --store doors.db": /ajar +3/,

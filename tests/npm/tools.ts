@@ -41,7 +41,7 @@ export const toolFiles: Readonly<Record<string, string>> = {
     import { and, not, or, setup } from "xstate";
     const guards = { isLocked: () => true, hasKey: () => false, hasCode: () => false };
     const guard = or([not("isLocked"), and(["hasKey", "hasCode"])]);
-    const door = setup({ guards }).createMachine({ on: { open: { guard, actions: "swing" } } });
+    const door = setup({ guards, actions: { swing() {} } }).createMachine({ on: { open: { guard, actions: "swing" } } });
     const node = await startNode({ topologies: {}, recent_events: true, warnings: false });
     await node.spawn("door", door).ask({ type: "open" }).catch(({ code }) => console.log(code));
     console.log(recentEvents([node], "door"));
