@@ -1,0 +1,27 @@
+import { PostgresStore } from "rookery/durable";
+import { Cluster, storedKinds } from "../postpone/cluster.ts";
+import { PostgresDatabase } from "../postpone/database.ts";
+import { needs } from "../support/needs.ts";
+import { PostgresServer } from "../support/postgres.ts";
+import { isFullRun } from "../support/sim_scenario.ts";
+import { cases } from "./cases.ts";
+
+Deno.test({
+  name: "the cases of handlers pass on PostgreSQL",
+  ignore: needs("postgres"),
+}, async (t) => {
+  await using server = await PostgresServer.start();
+  for (const kind of isFullRun ? storedKinds : ["durable"] as const) {
+    for (const { kinds, sentence, run } of cases) {
+      if (!kinds.includes(kind)) continue;
+      await t.step(`${sentence} (${kind})`, async () => {
+        const url = await server.newSchema();
+        await using store = new PostgresStore(url);
+        await store.open();
+        await using database = new PostgresDatabase(url);
+        await using cluster = new Cluster(kind, { database });
+        await run(cluster, store);
+      });
+    }
+  }
+});
