@@ -104,7 +104,7 @@ const apiOn = (runtime: string) => `
     limits: { streamsPerCaller: 2 },
     onError() {},
   });
-  ${blockAfter("**Check the login")}
+  ${blockAfter("A socket needs `identify`")}
 `;
 
 Deno.test({
