@@ -213,7 +213,10 @@ function canRead(url: string, headers: object): Promise<boolean> {
   const socket = new ForeignSocket(`${url.replace("http", "ws")}/socket`, {
     headers,
   });
-  const script = [{}, [1, "snapshot", { type: "room", key: "first" }]];
+  const script = [{ revision: 4 }, [1, "snapshot", {
+    type: "room",
+    key: "first",
+  }]];
   let received = "";
   socket.on("message", (data: unknown) => {
     received += data;
