@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import process from "node:process";
 import { setImmediate } from "node:timers";
 import {
   PacedSender,
@@ -7,6 +8,8 @@ import {
 } from "../../../src/ports/udp/paced_sender.ts";
 import { WaitingQueue } from "../../../src/ports/waiting_queue.ts";
 import type { NetworkFailure } from "../../../src/ports/world.ts";
+
+const onDeno = "deno" in process.versions;
 
 const TO = { address: "127.0.0.1", port: 1 };
 
@@ -58,12 +61,24 @@ Deno.test("a sender queues datagrams until it starts, and then sends them in ord
 Deno.test("a sender yields to the event loop after a few sends", async () => {
   const { sender, transmitted } = start();
   sender.start();
-  for (const number of numbers(0, 50)) sender.send(datagram(number));
+  const sendsInTurn = onDeno ? 2 : 32;
+  for (const number of numbers(0, 500)) sender.send(datagram(number));
   const atTurns: number[] = [];
   await turns(() => atTurns.push(transmitted.length) > 5);
   for (const [index, count] of atTurns.entries()) {
-    assert(count <= 2 * (index + 2), `${atTurns}`);
+    assert(count <= sendsInTurn * (index + 2), `${atTurns}`);
   }
+  assert(atTurns.at(-1)! >= 5 * sendsInTurn, `${atTurns}`);
+  sender.stop();
+});
+
+Deno.test("a sender yields sooner after large datagrams", async () => {
+  const { sender, transmitted } = start();
+  sender.start();
+  const large = { bytes: new Uint8Array(40_000), to: TO };
+  for (let n = 0; n < 10; n++) sender.send(large);
+  for (let n = 0; n < 10; n++) await undefined;
+  assert.equal(transmitted.length, 2);
   sender.stop();
 });
 
