@@ -1,5 +1,8 @@
 import assert from "node:assert/strict";
 import { AsyncLocalStorage } from "node:async_hooks";
+import { Subscribers } from "../../src/overlays/subscription.ts";
+import { FirstSeconds } from "../../src/overlays/first_seconds.ts";
+import { simulation } from "../../src/sim/mod.ts";
 import { Lan, listen, range } from "./listeners_trial/lan.ts";
 
 async function loneNode() {
@@ -33,16 +36,35 @@ for (const before of [0, 1_100]) {
 }
 
 Deno.test("an overflow becomes one gap, and only for its listener", async () => {
-  const node = await loneNode(),
-    ticks = listen(node, "tick"),
-    jobs = listen(node, "job");
-  node.publish("job", 1);
-  node.publish("tick", 4_100);
-  await node.wait(100);
-  assert.deepEqual([ticks, jobs], [["gap", ...range(4_097, 3)], [0]]);
-  const [warning, ...others] = node.run.warnings;
-  assert.match(warning!, /slow_subscriber/);
-  assert.deepEqual(others, []);
+  const sim = simulation({ seed: 1 }), { clock } = sim, dropped: string[] = [];
+  const subscribers = new Subscribers({
+    clock,
+    start: new FirstSeconds(clock, 1),
+    dropped: ({ id }) => void dropped.push(id),
+    warn: assert.fail,
+  });
+  const eventOf = (type: string, id: string) => ({
+    type,
+    id,
+    fields: [],
+    payload: new Uint8Array(0),
+  });
+  const marks = { gap: eventOf("", "gap"), end: eventOf("", "end") };
+  const [ticks, jobs] = ["tick", "job"].map((type) => {
+    const ids: string[] = [];
+    subscribers.add(new Set([type]), () => {}).listen(
+      ({ id }) => ids.push(id),
+      marks,
+    );
+    return ids;
+  });
+  subscribers.push(eventOf("job", "0"));
+  for (const n of range(4_100)) subscribers.push(eventOf("tick", `${n}`));
+  await sim.advanceAsync(100);
+  assert.deepEqual([ticks, jobs], [["gap", ...range(4_097, 3).map(String)], [
+    "0",
+  ]]);
+  assert.deepEqual(dropped, ["0", "1", "2"]);
 });
 
 Deno.test("a pause begins the count of all listeners again, and a stop ends it", async () => {
@@ -80,9 +102,9 @@ Deno.test("what a listener publishes during a burst has room to wait behind it",
   await microtasks(3_000);
   await node.wait(100);
   assert.deepEqual([items.length, node.run.warnings], [5_000, []]);
+  const stalled = node.run.node!.overlays.subscribe("bus", ["item"]);
   node.publish("item", 4_100);
-  await node.wait(100);
-  assert.equal(items[5_000], "gap");
+  assert.equal(stalled.dropped, 4);
 });
 
 Deno.test("what several listeners relay during a burst reaches a listener and a loop", async () => {
@@ -109,10 +131,11 @@ Deno.test("large events that a listener publishes during a burst have more room 
 });
 
 Deno.test("a listener that has unsubscribed adds no room to the queues of others", async () => {
-  const node = await loneNode(), items = listen(node, "item");
-  node.bus.on("order", () => node.publish("item", 13_000));
+  const node = await loneNode();
+  const stalled = node.run.node!.overlays.subscribe("bus", ["item"]);
+  node.bus.on("order", () => node.publish("item", 9_000));
   node.bus.on("order", () => {}).unsubscribe();
   node.publish("order", 1);
   await node.wait(100);
-  assert.equal(items[0], "gap");
+  assert.equal(stalled.dropped, 9_000 - 2 * 4_096);
 });
