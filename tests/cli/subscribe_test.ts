@@ -82,12 +82,14 @@ Deno.test("wildcards match, and other patterns get a warning", async () => {
 Deno.test("--bare warns of missing events", async () => {
   await using world = await RestWorld.start();
   await world.overlay();
-  const publish = () => {
-    for (let n = 0; n < 4_100; n++) {
+  const publish = async () => {
+    for (let n = 0; n < 4_110; n++) {
       world.node.overlays.publish("office", "chat", []);
+      // The rest finds the stream busy, and overflows its queue.
+      if (n === 1) await Promise.resolve();
     }
   };
-  const args = ["office", "chat", "--bare", "--count", "2"];
+  const args = ["office", "chat", "--bare", "--count", "3"];
   const { err } = await subscribed(world, args, { publish });
   assert.match(err, /^warning: events are missing: /);
 });

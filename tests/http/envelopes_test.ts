@@ -142,12 +142,15 @@ Deno.test("a burst that overflows the subscription leaves a gap event in its pla
   await using world = await RestWorld.start();
   const owner = await world.overlay();
   const reader = await reading(world, `${path}?types=a`, { as: owner });
-  const received = reader.events(3);
+  const received = reader.events(4);
   await world.sim.advanceAsync(1);
+  // Only a loop that is still busy with earlier events loses a part of a burst.
+  for (const text of ["x", "y"]) publish(world, "a", text);
+  await Promise.resolve();
   for (let n = 0; n < overlayEventsMax + 10; n++) publish(world, "a", `${n}`);
   assert.deepEqual(
     (await world.done(received)).map((each) => textOf(each) ?? each.event),
-    ["0", "gap", "10"],
+    ["x", "y", "gap", "10"],
   );
   await reader.leave();
 });

@@ -29,7 +29,8 @@ Deno.test("a waiting loop gets its node's burst, and one that has stalled keeps 
   const lan = new Town(), node = await lan.node(lan.host(1));
   const subscribe = () => node.overlays.subscribe("town", ["price"]);
   const reading = subscribe(), stalled = subscribe();
-  const all = Array.fromAsync(reading), first = stalled.next();
+  const all = Array.fromAsync(reading),
+    first = stalled[Symbol.asyncIterator]().next();
   town.via(node).publish({ type: "price" });
   await first;
   await lan.wait(10);
