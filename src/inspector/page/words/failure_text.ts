@@ -8,8 +8,9 @@ import { wordsOf } from "../../watch/json_placeholder.ts";
 
 /** For example `charge, attempt 2: no bank`; undefined for events that report no failure. */
 export function failureText(
-  { type, payload }: Pick<Step, "type" | "payload">,
+  { type, payload, failure }: Pick<Step, "type" | "payload" | "failure">,
 ): string | undefined {
+  if (failure !== undefined) return failure;
   const { error, data, name, attempt } = fieldsOf(payload);
   if (type === "rookery.failed" || type === "rookery.parked") {
     return `${name}, attempt ${attempt}: ${error}`;
