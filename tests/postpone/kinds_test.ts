@@ -5,6 +5,7 @@ import {
   type AnyActorScope,
   type AnyEventObject,
   type AnyStateMachine,
+  createMachine,
   emit,
   enqueueActions,
   forwardTo,
@@ -66,10 +67,11 @@ function bug(): never {
 
 const keep = change(({ event }) => ({ caller: event.reply }));
 
-function late(value: (step: Step) => unknown): unknown {
-  return reply(value as never, {
-    to: (({ context }: Step) => context.caller) as never,
-  });
+function late(
+  value: (step: Step) => unknown,
+  to: (step: Step) => unknown = ({ context }) => context.caller,
+): unknown {
+  return reply(value as never, { to: to as never });
 }
 
 const byHand = ({ event }: Step) => event.reply(event.n);
@@ -188,6 +190,65 @@ const cases: Record<string, Case> = {
     asks: ["first", "second"],
     outcomes: [[], "The caller already got a snapshot"],
     reported: /already got a snapshot/,
+  },
+  "a reply through a kept copy of an event throws": {
+    machine: on({
+      check: does(
+        change(({ event }) => ({ jobs: [{ ...event }] })),
+        raise({ type: "decide" }, { delay: 10 }),
+      ),
+      decide: does(late(() => "yes", ({ context }) => context.jobs[0].reply)),
+    }),
+    asks: ["check"],
+    outcomes: [[]],
+    reported: /already got a snapshot/,
+  },
+  "a reply through a child's copy of its input throws": {
+    machine: on(
+      {
+        check: does(
+          spawnChild("worker", { input: ({ event }: Step) => event } as never),
+        ),
+      },
+      {},
+      {
+        worker: createMachine({
+          context: ({ input }) => ({ ...input as object }),
+          after: {
+            10: does(late(() => "yes", ({ context }) => context.reply)),
+          },
+        }),
+      },
+    ),
+    asks: ["check"],
+    outcomes: [[]],
+    reported: /already got a snapshot/,
+  },
+  "a reply through a copy answers within the step of its event": {
+    machine: on({
+      check: does(
+        change(({ event }) => ({ job: { ...event } })),
+        late(() => "yes", ({ context }) => context.job.reply),
+      ),
+    }),
+    asks: ["check", "check"],
+    outcomes: ["yes", "yes"],
+  },
+  "a late reply for nobody leaves logged events alone": {
+    machine: on({
+      note: does(
+        change(({ event }) => ({ audit: [{ ...event }, event] })),
+        log,
+      ),
+      check: does(
+        sendTo(({ self }) => self, { type: "job" }),
+        answer(() => "sent"),
+      ),
+      job: does(change(({ event }) => ({ job: { ...event } }))),
+      decide: does(log, late(() => "yes", ({ context }) => context.job.reply)),
+    }),
+    asks: ["note", "check", "decide", "note", "decide"],
+    outcomes: [[1], "sent", [1, 3], [1, 3, 4], [1, 3, 4, 5]],
   },
   "an answer doesn't show what a later action changes in place": {
     machine: on({
@@ -968,6 +1029,19 @@ testKinds(
     const code = cluster.kind === "durable" ? "unanswered" : "timeout";
     const asked = [actor.ask({ type: "get" }), actor.ask({ type: "get" })];
     assert.deepEqual(await cluster.outcomes(asked), [code, code]);
+  },
+);
+
+testKinds(
+  ["durable"],
+  "a promise from a custom action, for an unknown request, names the right form",
+  async (cluster) => {
+    const { actor } = await cluster.run(
+      on({ get: does(({ event }: Step) => event.reply(Promise.resolve(1))) })(),
+    );
+    const asked = actor.ask({ type: "get" });
+    assert.deepEqual(await cluster.outcomes([asked]), ["unanswered"]);
+    assert.match(JSON.stringify(cluster.events), /Use the action `reply`/);
   },
 );
 
