@@ -63,8 +63,14 @@ for (const [sentence, [message, work]] of Object.entries(mistakes)) {
     );
     const asked = cluster.settle(actor.ask({ type: "run" }));
     if (cluster.kind === "durable") {
-      await assert.rejects(asked, { code: "timeout" });
-      await cluster.advance(10_000);
+      await assert.rejects(
+        asked,
+        ({ code }: any) => /timeout|parked/.test(code),
+      );
+      await cluster.advance(900_000);
+      await assert.rejects(cluster.settle(actor.ask({ type: "run" })), {
+        code: "parked",
+      });
       assert.match(troublesOf(cluster).join().replaceAll("\\", ""), message);
     } else await assert.rejects(asked, message);
     assert.deepEqual(await cluster.contextOf(actor), { all: [] });
