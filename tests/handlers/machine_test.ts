@@ -225,3 +225,48 @@ testKinds(
     }
   },
 );
+
+testKinds(
+  ["durable"],
+  "a refusal after a step is final, also if the work then throws",
+  async (cluster) => {
+    let runs = 0;
+    const { actor } = await alone(
+      cluster,
+      fromHandlers({
+        context: {},
+        work: {
+          async run({ refuse, step }) {
+            runs++;
+            await step("charge", () => false);
+            throw refuse("declined");
+          },
+        },
+      }),
+    );
+    assert.deepEqual(await cluster.settle(shown(actor.ask({ type: "run" }))), {
+      reason: "declined",
+    });
+    assert.equal(runs, 1);
+  },
+);
+
+testKinds(
+  kinds,
+  "with freeze, a handler can change its copy, and the committed context is frozen",
+  async (cluster) => {
+    const add = ({ context }: any) => context.all.push(1);
+    const { actor } = await alone(
+      cluster,
+      fromHandlers({
+        context: { all: [] },
+        handlers: { add },
+        work: { slow: add },
+      }),
+      { freeze: true },
+    );
+    const asks = ["add", "slow", "add"].map((type) => actor.ask({ type }));
+    assert.deepEqual(await cluster.outcomes(asks), [1, 2, 3]);
+    assert(Object.isFrozen((await cluster.contextOf(actor)).all));
+  },
+);
