@@ -1,6 +1,5 @@
 /**
- * Notices when a child ends with the last copy of a `reply` in its state, so that its caller needn't wait for the timeout,
- * and when a machine looks for a `reply` that the copy of an event has lost.
+ * Notices when a child ends with the last copy of a `reply` in its state, so that its caller needn't wait for the timeout.
  *
  * A durable actor finds each dropped `reply` when it stores its state. The other kinds may also answer from a closure, so
  * nothing is concluded from a step that only overwrites one.
@@ -8,8 +7,7 @@
  * @module
  */
 import { postponedOf } from "./postponed_events.ts";
-import { answers } from "./reply_hooks.ts";
-import { passReply, REQUEST, requestFor } from "./requests.ts";
+import { REQUEST, requestFor } from "./requests.ts";
 import { hooks } from "./step_hooks.ts";
 
 /** How many values of an ended child are searched. Its context may refer to a large table. */
@@ -43,24 +41,6 @@ export function reviewReplies(child: object, state: unknown): void {
 
 hooks.reviewReplies = reviewReplies;
 
-/** A step replaces what it changes, so no part of a context is searched twice. */
-const searched = new WeakSet<object>();
-
-/** Gives the copies of asked events in this state their `reply` back. Returns whether there were any. */
-function restoreReplies(state: unknown): boolean {
-  let isFound = false;
-  functionsIn(state, Infinity, false, (value) => {
-    if (searched.has(value)) return true;
-    searched.add(value);
-    isFound ||= Object.hasOwn(value, REQUEST) && !("reply" in value);
-    passReply(value);
-    return false;
-  });
-  return isFound;
-}
-
-answers.restore = restoreReplies;
-
 function repliesIn(state: unknown, valuesMax: number): ReadonlySet<object> {
   const all = functionsIn(state, valuesMax, true);
   return new Set(all.filter((each) => REQUEST in each));
@@ -71,7 +51,6 @@ export function functionsIn(
   state: unknown,
   valuesMax: number,
   entersActors: boolean,
-  skips?: (value: object) => boolean,
 ): readonly object[] {
   const functions: object[] = [], values = new Set([state]);
   for (const value of values) {
@@ -79,7 +58,6 @@ export function functionsIn(
     if (typeof value !== "object" || value === null) continue;
     try {
       if (!entersActors && "_processingStatus" in value) continue;
-      if (skips?.(value)) continue;
       for (const part of partsOf(value)) {
         if (--valuesMax < 0) break;
         if (part === Object(part)) values.add(part);

@@ -5,7 +5,6 @@ import {
   type AnyActorScope,
   type AnyEventObject,
   type AnyStateMachine,
-  createMachine,
   emit,
   enqueueActions,
   forwardTo,
@@ -191,10 +190,10 @@ const cases: Record<string, Case> = {
     outcomes: [[], "The caller already got a snapshot"],
     reported: /already got a snapshot/,
   },
-  "a reply through a kept copy of an event throws": {
+  "a late reply through a kept event throws": {
     machine: on({
       check: does(
-        change(({ event }) => ({ jobs: [{ ...event }] })),
+        change(({ event }) => ({ jobs: [event] })),
         raise({ type: "decide" }, { delay: 10 }),
       ),
       decide: does(late(() => "yes", ({ context }) => context.jobs[0].reply)),
@@ -203,36 +202,41 @@ const cases: Record<string, Case> = {
     outcomes: [[]],
     reported: /already got a snapshot/,
   },
-  "a reply through a child's copy of its input throws": {
-    machine: on(
-      {
-        check: does(
-          spawnChild("worker", { input: ({ event }: Step) => event } as never),
-        ),
-      },
-      {},
-      {
-        worker: createMachine({
-          context: ({ input }) => ({ ...input as object }),
-          after: {
-            10: does(late(() => "yes", ({ context }) => context.reply)),
-          },
-        }),
-      },
-    ),
-    asks: ["check"],
-    outcomes: [[]],
-    reported: /already got a snapshot/,
-  },
-  "a reply through a copy answers within the step of its event": {
+  "a copy that names its reply can be answered later": {
     machine: on({
       check: does(
-        change(({ event }) => ({ job: { ...event } })),
-        late(() => "yes", ({ context }) => context.job.reply),
+        change(({ event }) => ({ job: { ...event, reply: event.reply } })),
+      ),
+      decide: does(late(() => "yes", ({ context }) => context.job.reply)),
+    }),
+    asks: ["check", "decide"],
+    outcomes: ["yes", []],
+  },
+  "a late reply for nobody gives a logged copy no reply": {
+    machine: on({
+      note: does(change(({ event }) => ({ last: { ...event } }))),
+      decide: does(late(() => "yes")),
+      flush: does(({ context }: Step) => context.last.reply?.("done"), log),
+    }),
+    asks: ["note", "decide", "flush", "note"],
+    outcomes: [[], [], [3], [3]],
+  },
+  "a late reply for nobody takes one entry from a queue of callers": {
+    machine: on({
+      note: does(
+        change(({ event }) => ({ last: { ...event }, queue: [null] })),
+      ),
+      check: does(
+        change(({ context, event }) => ({
+          queue: [...context.queue, event.reply],
+        })),
+      ),
+      decide: does(
+        late(({ event }) => event.n, ({ context }) => context.queue.shift()),
       ),
     }),
-    asks: ["check", "check"],
-    outcomes: ["yes", "yes"],
+    asks: ["note", "check", "decide", "decide"],
+    outcomes: [[], 4, [], []],
   },
   "a late reply for nobody leaves logged events alone": {
     machine: on({
