@@ -51,3 +51,33 @@ Deno.test("a node's own client doesn't make it exceed another subscriber's windo
   assert.equal(near.events, 300);
   assert(sent <= 64, `${sent} packets`);
 });
+
+Deno.test("frames for others leave room in a paused client's socket for the gap of a stopping publisher", async () => {
+  const lan = new Town(), publisher = await lan.node(lan.host(1));
+  const healthy = count(await lan.node(lan.host(2)), "picture");
+  await lan.node(lan.host(3));
+  // Linux buffers about 90 packets for a socket.
+  const socket: (() => void)[] = [];
+  let isPaused = false;
+  const host = filtered(lan.host(3), {
+    receive(pass, bytes, from) {
+      if (!isPaused) pass(bytes, from);
+      else if (socket.length < 90) socket.push(() => pass(bytes, from));
+    },
+  });
+  const got = count(await lan.client(host), "picture");
+  await lan.wait(3_000);
+  isPaused = true;
+  for (let n = 0; n < 300; n++) {
+    town.via(publisher).publish(picture(700));
+    await lan.wait(2);
+  }
+  await lan.sim.settle(publisher.stop());
+  await lan.wait(100);
+  isPaused = false;
+  for (const read of socket) read();
+  await lan.wait(1_000);
+  assert.deepEqual(healthy, { events: 300, gaps: 0 });
+  assert(got.events < 300, `${got.events}`);
+  assert.equal(got.gaps, 1);
+});
