@@ -22,7 +22,6 @@ const modules = [
   "mod.ts",
   "src/client/mod.ts",
   "src/durable/mod.ts",
-  "src/handlers/mod.ts",
   "src/otp/public.ts",
   "src/serve/mod.ts",
 ];
@@ -37,10 +36,9 @@ Deno.test("docs/reference/api.md lists what rookery exports", () => {
   assert.deepEqual(listed, current.map(({ name }) => name).sort());
 });
 
-Deno.test("each function and class of rookery, handlers, serve and client has an example that uses it", () => {
+Deno.test("each function and class of rookery, serve and client has an example that uses it", () => {
   const callable = [
     ...current,
-    ...exportsOf("src/handlers/mod.ts"),
     ...exportsOf("src/serve/mod.ts"),
     ...exportsOf("src/client/mod.ts"),
   ]

@@ -7,7 +7,7 @@
 import assert from "node:assert/strict";
 import { t } from "rookery/erlang";
 import { atom, format, tuple } from "rookery/etf";
-import { fromHandlers } from "rookery/handlers";
+import { fromHandlers } from "rookery";
 import { recentEvents } from "rookery/inspector";
 import { Cluster, kinds, name, testKinds } from "../postpone/cluster.ts";
 import { testPages } from "../postpone/pages.ts";

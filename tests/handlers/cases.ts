@@ -5,7 +5,7 @@
  */
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
-import { fromHandlers } from "rookery/handlers";
+import { fromHandlers } from "rookery";
 import { createMachine, forwardTo } from "xstate";
 import type { RefusedStore } from "../../src/durable/format/refused.ts";
 import {

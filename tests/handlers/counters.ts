@@ -4,9 +4,8 @@
  *
  * @module
  */
-import { postpone, type Reply, reply } from "rookery";
+import { fromHandlers, postpone, type Reply, reply } from "rookery";
 import { fromSteps } from "rookery/durable";
-import { fromHandlers } from "rookery/handlers";
 import { type AnyStateMachine, assign, fromPromise, setup } from "xstate";
 
 export type Add = "now" | "later" | "stepped";

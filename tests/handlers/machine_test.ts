@@ -6,8 +6,7 @@
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import { nodeOf, registerClass } from "rookery";
-import { fromHandlers } from "rookery/handlers";
+import { fromHandlers, nodeOf, registerClass } from "rookery";
 import { createActor, createMachine } from "xstate";
 import { copyOf } from "../../src/handlers/context_copy.ts";
 import { Cluster, kinds, name, testKinds } from "../postpone/cluster.ts";

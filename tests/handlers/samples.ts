@@ -3,8 +3,7 @@
  *
  * @module
  */
-import { type ByKey, nodeOf } from "rookery";
-import { fromHandlers } from "rookery/handlers";
+import { type ByKey, fromHandlers, nodeOf } from "rookery";
 
 export interface Transfer {
   readonly from: string;

@@ -1,6 +1,6 @@
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
-import { fromHandlers } from "rookery/handlers";
+import { fromHandlers } from "rookery";
 import { kinds, testKinds } from "../postpone/cluster.ts";
 import { alone, troublesOf } from "./cases.ts";
 

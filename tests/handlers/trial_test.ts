@@ -5,8 +5,8 @@
  * @module
  */
 import assert from "node:assert/strict";
-import type { HandlerArguments } from "rookery/handlers";
-import { fromHandlers } from "rookery/handlers";
+import type { HandlerArguments } from "rookery";
+import { fromHandlers } from "rookery";
 import { SeededRandom } from "rookery/sim";
 import { Cluster, type Kind, kinds } from "../postpone/cluster.ts";
 import { scenario } from "../support/sim_scenario.ts";

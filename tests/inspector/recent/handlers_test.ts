@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { fromHandlers } from "rookery/handlers";
+import { fromHandlers } from "rookery";
 import { MemoryStore } from "rookery/durable";
 import { ran, root } from "../../cli/client_world.ts";
 import { Cluster, kinds } from "./cluster.ts";
