@@ -52,7 +52,9 @@ export function wholeFields(
   const fields = Object.entries(isObject(recorded) ? recorded : {});
   return {
     payload: Object.fromEntries(fields.filter(isWholeField)),
-    leftOut: fields.filter((field) => !isWholeField(field)).map(([name]) => name),
+    leftOut: fields.filter((field) => !isWholeField(field)).map(([name]) =>
+      name
+    ),
   };
 }
 

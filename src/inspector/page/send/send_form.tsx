@@ -47,7 +47,8 @@ function Form({ draft }: { readonly draft: Draft }): JSX.Element {
     "type" in payload && payload.type !== type.value;
   const event = useComputed((): SentEvent | undefined => {
     const payload = parsePayload(text.value);
-    const isReady = payload && !hasOtherType(payload) && type.value !== "" && !type.value.includes("*");
+    const isReady = payload && !hasOtherType(payload) && type.value !== "" &&
+      !type.value.includes("*");
     return isReady ? { ...payload, type: type.value } : undefined;
   });
   const preview = usePreview(event.value);
