@@ -19,7 +19,7 @@ import type { Endpoint } from "../../src/ports/world.ts";
 import type { BuiltInEvent } from "../../src/protocol/overlay/events.ts";
 import type { OverlayState } from "../../src/protocol/overlay/state.ts";
 import type { RateLimitReport } from "../../src/protocol/overlay/rate_limits.ts";
-import { summaries } from "../../src/otp/summaries.ts";
+import { summaries } from "../../src/xstate/summaries.ts";
 import { thresholdsOf } from "../../src/protocol/overlay/thresholds.ts";
 import {
   type MemberChanged,

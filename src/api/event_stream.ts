@@ -5,7 +5,7 @@
  */
 
 import { EventQueue } from "./event_queue.ts";
-import { callListener } from "../otp/triggers.ts";
+import { callListener } from "../xstate/triggers.ts";
 
 /** Number of events held for a slow iteration. Beyond it, the oldest are dropped. */
 export const queuedEventsMax = 1_024;

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { Attached } from "../otp/attached.ts";
+import { Attached } from "../xstate/attached.ts";
 import type { AnyRef } from "../otp/mod.ts";
 import type { ResolvedSettings } from "../protocol/settings/node.ts";
 import type { EventStream } from "./event_stream.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import { ActorError } from "../api/actor_error.ts";
-import { textIn, triggerOf } from "../otp/triggers.ts";
+import { textIn, triggerOf } from "../xstate/triggers.ts";
 import {
   Interrupted,
   isMachineError,

@@ -5,8 +5,8 @@
  * @module
  */
 import { type AnyEventObject, cancel, raise } from "xstate";
-import { postponedOf } from "../otp/postponed_events.ts";
-import { onStepEnd } from "../otp/step_ends.ts";
+import { postponedOf } from "../xstate/postpone/queue.ts";
+import { onStepEnd } from "../xstate/step_ends.ts";
 
 /** The field in which an event has the id of its timer. Don't rename it: stored actors have it. */
 export const TIMER = "rookery.timer";

@@ -6,8 +6,8 @@
  */
 import type { EventObject } from "xstate";
 import { childOf } from "./children.ts";
-import type { AnyRef } from "./logic.ts";
-import { parentOf, relay } from "./system.ts";
+import type { AnyRef } from "../xstate/logic.ts";
+import { parentOf, relay } from "../xstate/system.ts";
 
 /** The argument of the function that you pass to {@linkcode effect}. */
 export interface EffectArgs<TContext, TEvent> {

@@ -4,9 +4,9 @@
  *
  * @module
  */
-import { crash } from "./crash.ts";
-import { marked } from "./kind.ts";
-import type { AnyRef, AnyState, Logic } from "./logic.ts";
+import { crash } from "../xstate/crash.ts";
+import { marked } from "../xstate/kind.ts";
+import type { AnyRef, AnyState, Logic } from "../xstate/logic.ts";
 import {
   adopt,
   dispose,
@@ -14,8 +14,8 @@ import {
   parentOf,
   relay,
   reportLate,
-} from "./system.ts";
-import { onRejection } from "./rejections.ts";
+} from "../xstate/system.ts";
+import { onRejection } from "../xstate/rejections.ts";
 
 /**
  * An open resource, such as a socket, that an actor made by {@linkcode fromPort} manages. It is disposed when that actor

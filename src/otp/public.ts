@@ -21,7 +21,7 @@
  *
  * @module
  */
-export { crash } from "./crash.ts";
+export { crash } from "../xstate/crash.ts";
 export {
   childOf,
   type ChildSpec,
@@ -30,7 +30,7 @@ export {
   stopChild,
 } from "./children.ts";
 export { effect, type EffectArgs, type Outbox } from "./effects.ts";
-export type { LogicKind, OwnKind } from "./kind.ts";
+export type { LogicKind, OwnKind } from "../xstate/kind.ts";
 export {
   type EventSent,
   type GaveUp,
@@ -40,8 +40,8 @@ export {
   type LifecycleMark,
   type LifecycleNotification,
   type Trouble,
-} from "./lifecycle.ts";
-export type { AnyRef, AnySystem, Logic } from "./logic.ts";
+} from "../xstate/lifecycle.ts";
+export type { AnyRef, AnySystem, Logic } from "../xstate/logic.ts";
 export {
   membersOf,
   pool,
@@ -57,7 +57,7 @@ export {
   type SupervisorEvent,
   type SupervisorSpec,
 } from "./supervisor.ts";
-export { lifecycle } from "./system.ts";
+export { lifecycle } from "../xstate/system.ts";
 export {
   startTree,
   type Tree,

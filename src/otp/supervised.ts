@@ -3,12 +3,12 @@
  *
  * @module
  */
-import { Attached } from "./attached.ts";
-import type { InspectionListener } from "./inspection.ts";
-import { isInInternalTree } from "./internal.ts";
-import type { AnyRef } from "./logic.ts";
-import { watchChild } from "./own_system.ts";
-import { parentOf } from "./system.ts";
+import { Attached } from "../xstate/attached.ts";
+import type { InspectionListener } from "../xstate/inspection.ts";
+import { isInInternalTree } from "../xstate/internal.ts";
+import type { AnyRef } from "../xstate/logic.ts";
+import { watchChild } from "../xstate/own_system.ts";
+import { parentOf } from "../xstate/system.ts";
 
 interface System {
   /** Each system that is watched has it. */

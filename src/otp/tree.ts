@@ -4,9 +4,9 @@
  * @module
  */
 import { createActor } from "xstate";
-import { type Lifecycle, printError } from "./lifecycle.ts";
-import type { AnyRef, Logic } from "./logic.ts";
-import { adopt, terminate } from "./system.ts";
+import { type Lifecycle, printError } from "../xstate/lifecycle.ts";
+import type { AnyRef, Logic } from "../xstate/logic.ts";
+import { adopt, terminate } from "../xstate/system.ts";
 
 /** Options for {@linkcode startTree}. */
 export interface TreeOptions {

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { triggerOf } from "../otp/triggers.ts";
+import { triggerOf } from "../xstate/triggers.ts";
 import { reasonOf } from "../protocol/general/reason.ts";
 import type { NodeEvent } from "../api/events.ts";
 import { type Failure, failures } from "../api/failures.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import type { Failure } from "../api/failures.ts";
-import { triggerOf } from "../otp/triggers.ts";
+import { triggerOf } from "../xstate/triggers.ts";
 import { chainOf, framesOf, reasonOf } from "../protocol/general/reason.ts";
 import type { Finding } from "./finding.ts";
 

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { abandon } from "../otp/rejections.ts";
+import { abandon } from "../xstate/rejections.ts";
 
 export const PROMISED_INPUT: string =
   "the option input has returned a promise, which Rookery doesn't await, so the machine gets the promise itself. Return the key, and load the data in a state that invokes fromPromise";

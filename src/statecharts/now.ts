@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { Attached } from "../otp/attached.ts";
-import { perProcess } from "../otp/copies.ts";
+import { Attached } from "../xstate/attached.ts";
+import { perProcess } from "../xstate/per_process.ts";
 
 interface WallClock {
   wallMs(): number;

@@ -9,7 +9,7 @@ import { assign, createMachine } from "xstate";
 import { type ByKey, type Node, startNode } from "rookery";
 import { connect } from "rookery/client";
 import { serve } from "rookery/serve";
-import { pathsMax } from "../../src/otp/lifecycle.ts";
+import { pathsMax } from "../../src/xstate/lifecycle.ts";
 import { liveMb } from "../support/heap.ts";
 
 /** Lets idle actors, sessions and connections end. */

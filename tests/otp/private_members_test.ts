@@ -4,8 +4,8 @@ import {
   createSamples,
   privateMembers,
   requirePrivateMembers,
-} from "../../src/otp/private_members.ts";
-import { adopt } from "../../src/otp/system.ts";
+} from "../../src/xstate/private_members.ts";
+import { adopt } from "../../src/xstate/system.ts";
 
 /** Hides the member at a path, even an inherited one. */
 function without<Value extends object>(

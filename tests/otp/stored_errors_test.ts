@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { inspect } from "node:util";
 import { createActor, createMachine } from "xstate";
-import { Lifecycle } from "../../src/otp/lifecycle.ts";
-import { bytesOf } from "../../src/otp/sizes.ts";
+import { Lifecycle } from "../../src/xstate/lifecycle.ts";
+import { bytesOf } from "../../src/xstate/sizes.ts";
 
 const ref = createActor(createMachine({}));
 

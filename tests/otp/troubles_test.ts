@@ -3,7 +3,7 @@ import {
   type LifecycleEvent,
   pathsMax,
   Troubles,
-} from "../../src/otp/lifecycle.ts";
+} from "../../src/xstate/lifecycle.ts";
 
 const error = new Error("broken");
 const crash = (path: string, atMs = 0): LifecycleEvent => ({

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { type Waiter, waitersOf } from "../../src/otp/postponed_counts.ts";
-import type { PostponedEvents } from "../../src/otp/postponed_events.ts";
+import { type Waiter, waitersOf } from "../../src/xstate/postpone/counts.ts";
+import type { PostponedEvents } from "../../src/xstate/postpone/queue.ts";
 import { Stalls } from "../../src/problems/detectors/stalls.ts";
 
 /** The queue of a durable actor, with an event for each of these times. */

@@ -15,7 +15,7 @@ import { assign, createActor, createMachine, raise, transition } from "xstate";
 import * as xstate from "xstate";
 import { warnings } from "../../src/problems/from_events.ts";
 import { guardOf } from "../../src/inspector/chart/guard.ts";
-import { withLimit } from "../../src/otp/microsteps.ts";
+import { withLimit } from "../../src/xstate/microsteps.ts";
 import { reasonOf } from "../../src/protocol/general/reason.ts";
 import { Replicas } from "../durable/replicas.ts";
 import { textOf } from "../../src/problems/wording.ts";

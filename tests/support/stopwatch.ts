@@ -11,7 +11,7 @@ import {
   type StopwatchParts,
 } from "../../src/inspector/node/node_stopwatch.ts";
 import { type AnyRef, rootOf } from "../../src/otp/mod.ts";
-import { type Witness, witnessOf } from "../../src/otp/witness.ts";
+import { type Witness, witnessOf } from "../../src/xstate/witness.ts";
 
 /** Finds them through a short-lived actor. */
 export function rootAndWitnessOf(

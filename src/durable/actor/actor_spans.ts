@@ -12,7 +12,7 @@ import {
   type SpanOptions,
   type Tracer,
 } from "../../protocol/tracing.ts";
-import type { Postponed } from "../../otp/postponed_events.ts";
+import type { Postponed } from "../../xstate/postpone/queue.ts";
 import type { LoadedActor } from "./loaded_actor.ts";
 import type { Item } from "./turn.ts";
 import type { Run } from "../../statecharts/run.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { perProcess } from "../../otp/copies.ts";
+import { perProcess } from "../../xstate/per_process.ts";
 import type { Timers } from "../logs/waits.ts";
 import type { LogAccess } from "../store/log_access.ts";
 import type { Journal } from "./journal.ts";

@@ -16,7 +16,7 @@ import type { Logic } from "../../otp/mod.ts";
 import { actionsOf, type ChartAction } from "./action.ts";
 import { type ChartGuard, guardOf, ownGuardOf } from "./guard.ts";
 import { type ChartTrigger, triggerOf } from "./trigger.ts";
-import { isPostpone } from "../../otp/postpone.ts";
+import { isPostpone } from "../../xstate/postpone/transition.ts";
 
 /** A state with all nested states. The root is the machine itself. */
 export interface ChartNode {

@@ -4,7 +4,7 @@
  * @module
  */
 import { parseRecord } from "../../durable/format/record.ts";
-import { delayNameOf } from "../../otp/timer_steps.ts";
+import { delayNameOf } from "../../xstate/timer_steps.ts";
 import type { StoredActor } from "../../ports/store.ts";
 import { reasonOf } from "../../protocol/general/reason.ts";
 import { restore } from "../../wire/values/decode.ts";
@@ -14,7 +14,7 @@ import { placeholder } from "../watch/json_placeholder.ts";
 import { jsonOf } from "../watch/json_value.ts";
 import type { SavedKey } from "../watch/keyed.ts";
 import { storedWaiters } from "../../durable/operate/waiting.ts";
-import { countsOf } from "../../otp/postponed_counts.ts";
+import { countsOf } from "../../xstate/postpone/counts.ts";
 
 /** A key may have thousands of children, each with a timer. */
 const timersMax = 20;

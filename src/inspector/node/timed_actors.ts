@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { hasFrozenContexts } from "../../otp/frozen_contexts.ts";
-import { isInInternalTree } from "../../otp/internal.ts";
+import { hasFrozenContexts } from "../../xstate/frozen_contexts.ts";
+import { isInInternalTree } from "../../xstate/internal.ts";
 import {
   type AnyRef,
   kindOf,
@@ -12,7 +12,7 @@ import {
   pathOf,
   rootOf,
 } from "../../otp/mod.ts";
-import { logicOf } from "../../otp/system.ts";
+import { logicOf } from "../../xstate/system.ts";
 import { nodesOf } from "../../statecharts/machine_nodes.ts";
 import { cut } from "../recent/brief.ts";
 import { nameCharsMax, namesOf } from "../recent/names.ts";

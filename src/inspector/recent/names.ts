@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { isInInternalTree } from "../../otp/internal.ts";
+import { isInInternalTree } from "../../xstate/internal.ts";
 import { type AnyRef, parentOf } from "../../otp/mod.ts";
 import { childText } from "../../protocol/event_types.ts";
 import { cut } from "./brief.ts";

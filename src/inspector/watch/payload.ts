@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { withoutReply } from "../../otp/requests.ts";
+import { withoutReply } from "../../xstate/requests.ts";
 import type { Json } from "./frame.ts";
 import { jsonOf } from "./json_value.ts";
 import { withoutUrlPasswords } from "../../protocol/general/password.ts";

@@ -8,16 +8,19 @@ import {
   type AnyStateMachine,
   transition,
 } from "xstate";
-import { transitionsFor } from "../../otp/accessors.ts";
-import { previewReply } from "../../otp/reply_hooks.ts";
+import { transitionsFor } from "../../xstate/accessors.ts";
+import { previewReply } from "../../xstate/reply_hooks.ts";
 import type { AnyState, Logic } from "../../otp/mod.ts";
 import { reasonOf } from "../../protocol/general/reason.ts";
 import { chartOf, transitionId } from "../chart/chart.ts";
 import { changesBetween } from "./changes.ts";
 import type { EventSchema, NoPreview, Preview, SentEvent } from "./source.ts";
-import { withLimit } from "../../otp/microsteps.ts";
-import { postponeTransition, type Transition } from "../../otp/postpone.ts";
-import { postponesOf, taking } from "../../otp/postponing_machines.ts";
+import { withLimit } from "../../xstate/microsteps.ts";
+import {
+  postponeTransition,
+  type Transition,
+} from "../../xstate/postpone/transition.ts";
+import { postponesOf, taking } from "../../xstate/postpone/selection.ts";
 
 /** An action as `transition()` returns it. */
 interface Action {

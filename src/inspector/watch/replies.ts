@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { functionsIn } from "../../otp/dropped_replies.ts";
+import { functionsIn } from "../../xstate/dropped_replies.ts";
 import { requestIn } from "../../protocol/messaging/pending_request.ts";
 
 /** The most values of a context that are searched for replies. It is searched for each frame. */

@@ -70,7 +70,9 @@ function machineFileIn(
   library: string | undefined,
 ): string | undefined {
   const files = stack.map((text) => stackLine(text).file);
-  const end = files.findIndex((file) => /[/\\]xstate[/\\@]/.test(file ?? ""));
+  const end = files.findIndex((file) =>
+    /(?<![/\\]src)[/\\]xstate[/\\@]/.test(file ?? "")
+  );
   return files.slice(0, end < 0 ? undefined : end)
     .findLast((file) => file !== undefined && !isLibraryFile(file, library));
 }

@@ -6,7 +6,7 @@
  *
  * @module
  */
-import { summaries } from "../../otp/summaries.ts";
+import { summaries } from "../../xstate/summaries.ts";
 import { withoutUrlSecrets } from "../../protocol/general/password.ts";
 import { wordsOf } from "./json_placeholder.ts";
 import {

@@ -22,7 +22,9 @@ const libraries =
 /** `library` is as in `CrashReport`. Without it, only the folders from which Rookery calls actions are recognised. */
 export function isLibraryFile(file: string, library?: string): boolean {
   if (libraries.test(file)) return true;
-  if (library === undefined) return /\/src\/(?:otp|processes)\//.test(file);
+  if (library === undefined) {
+    return /\/src\/(?:xstate|otp|processes)\//.test(file);
+  }
   return file.startsWith(library) &&
     /^(?:src\/(?!demo\/)|actors\/)/.test(file.slice(library.length));
 }

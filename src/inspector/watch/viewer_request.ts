@@ -5,8 +5,8 @@
  * @module
  */
 import { type AnyRef, logicOf } from "../../otp/mod.ts";
-import { postponedOf } from "../../otp/postponed_events.ts";
-import { typesOf } from "../../otp/requests.ts";
+import { postponedOf } from "../../xstate/postpone/queue.ts";
+import { typesOf } from "../../xstate/requests.ts";
 import type { Clock } from "../../ports/world.ts";
 import { reasonOf } from "../../protocol/general/reason.ts";
 import { ADDED_REPLY } from "../../wire/values/encode.ts";

@@ -26,8 +26,8 @@ import {
   countsOf,
   type Waiter,
   waitersOf,
-} from "../../otp/postponed_counts.ts";
-import { postponedOf } from "../../otp/postponed_events.ts";
+} from "../../xstate/postpone/counts.ts";
+import { postponedOf } from "../../xstate/postpone/queue.ts";
 
 /** Restarts and last crash of the actor at a path. */
 export type RowTrouble = Pick<ActorRow, "restarts" | "crash">;

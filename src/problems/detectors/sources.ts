@@ -4,7 +4,7 @@
  * @module
  */
 import type { Waiting } from "../../api/durable_waiting.ts";
-import type { Waiter } from "../../otp/postponed_counts.ts";
+import type { Waiter } from "../../xstate/postpone/counts.ts";
 
 export interface Sources {
   readonly durable: {

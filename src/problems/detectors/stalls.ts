@@ -11,8 +11,8 @@ import {
   type PostponedCount,
   type Waiter,
   waitersOf,
-} from "../../otp/postponed_counts.ts";
-import type { PostponedEvents } from "../../otp/postponed_events.ts";
+} from "../../xstate/postpone/counts.ts";
+import type { PostponedEvents } from "../../xstate/postpone/queue.ts";
 import { AgeMap } from "../../protocol/general/age_map.ts";
 import type { Finding } from "../finding.ts";
 import { lastingMs, minuteMs } from "../kinds.ts";

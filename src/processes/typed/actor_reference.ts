@@ -6,9 +6,9 @@
 import type { EventObject, Observer, Snapshot } from "xstate";
 import type { Target } from "../../protocol/messaging/messaging_host.ts";
 import type { References } from "../../wire/values/encode.ts";
-import { Attached } from "../../otp/attached.ts";
-import { acceptCopies } from "../../otp/copies.ts";
-import { SendTarget } from "../../otp/accessors.ts";
+import { Attached } from "../../xstate/attached.ts";
+import { acceptCopies } from "../../xstate/per_process.ts";
+import { SendTarget } from "../../xstate/accessors.ts";
 
 /** Type and key of a durable actor. */
 export interface DurableTarget {

@@ -5,7 +5,7 @@
  */
 import type { EventObject } from "xstate";
 import type { ActorHandle } from "../../api/actors.ts";
-import { Attached } from "../../otp/attached.ts";
+import { Attached } from "../../xstate/attached.ts";
 
 const handles = new Attached<ActorHandle<EventObject>>("handle");
 

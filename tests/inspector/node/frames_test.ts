@@ -7,7 +7,7 @@ import { type AnyActorRef, createMachine, fromPromise, sendTo } from "xstate";
 import { PastEntries } from "../../../src/inspector/page/timeline/past_entries.ts";
 import { Hub } from "../../../src/inspector/watch/hub.ts";
 import { sessionIdOf } from "../../../src/otp/mod.ts";
-import { callWatchers } from "../../../src/otp/watched_calls.ts";
+import { callWatchers } from "../../../src/xstate/watched_calls.ts";
 import { frameOf, TestViewer } from "../watch/viewers.ts";
 
 async function viewed() {

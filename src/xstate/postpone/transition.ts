@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { perProcess } from "./copies.ts";
+import { perProcess } from "../per_process.ts";
 
 /** The members of an XState transition that `postpone` depends on. */
 export interface Transition {

@@ -12,7 +12,7 @@
  * @module
  */
 import { Attached } from "./attached.ts";
-import { reporters } from "./copies.ts";
+import { reporters } from "./per_process.ts";
 import { Lifecycle, type LifecycleNotification } from "./lifecycle.ts";
 import type { AnyRef, AnyState, Logic } from "./logic.ts";
 import {

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { Attached } from "./attached.ts";
-import type { Machine, PostponedEvents } from "./postponed_events.ts";
+import { Attached } from "../attached.ts";
+import type { Machine, PostponedEvents } from "./queue.ts";
 
 /** An event that waits, in memory or in a stored state. */
 export interface Waiter {

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { perProcess } from "./copies.ts";
+import { perProcess } from "./per_process.ts";
 import { turnTakers } from "./witness.ts";
 
 type Listener = (hasSucceeded: boolean) => void;

@@ -6,7 +6,7 @@
  *
  * @module
  */
-import { postponedOf } from "./postponed_events.ts";
+import { postponedOf } from "./postpone/queue.ts";
 import { REQUEST, requestFor } from "./requests.ts";
 import { hooks } from "./step_hooks.ts";
 

@@ -3,13 +3,13 @@
  *
  * @module
  */
-import { Attached, originals } from "./attached.ts";
+import { Attached, originals } from "../attached.ts";
 import {
   isPostpone,
   postponeTransition,
   type Transition,
   withPostpone,
-} from "./postpone.ts";
+} from "./transition.ts";
 
 export interface Event {
   readonly type: string;

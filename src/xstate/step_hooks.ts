@@ -13,7 +13,7 @@ interface StepHooks {
   reviewReplies?: (child: object, state: unknown) => void;
   /** Set by `refusals.ts`. */
   watchRefusals?: (ref: object) => void;
-  /** Set by `postponed_events.ts`. */
+  /** Set by `postpone/queue.ts`. */
   holdRaised?: (machine: never, snapshot: never, event: never) => void;
 }
 

@@ -5,19 +5,19 @@
  *
  * @module
  */
-import { crashEventType } from "./crash.ts";
-import type { AnyRef } from "./logic.ts";
-import type { Machine, PostponedEvents, Release } from "./postponed_events.ts";
-import { isAsking } from "./postpone.ts";
+import { crashEventType } from "../crash.ts";
+import type { AnyRef } from "../logic.ts";
+import type { Machine, PostponedEvents, Release } from "./queue.ts";
+import { isAsking } from "./transition.ts";
 import {
   type Event,
   type MachineSnapshot,
   postponesByName,
   taking,
-} from "./postponing_machines.ts";
-import { withoutReply } from "./requests.ts";
-import { stepping } from "./stray_promises.ts";
-import { recorderOf } from "./witness.ts";
+} from "./selection.ts";
+import { withoutReply } from "../requests.ts";
+import { stepping } from "../stray_promises.ts";
+import { recorderOf } from "../witness.ts";
 
 interface Queued {
   value: Event;
