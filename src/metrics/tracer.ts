@@ -28,6 +28,10 @@ interface OwnSpan extends Span {
 
 export const tracer: Tracer = {
   current: () => textOf(trace.getSpanContext(contexts().active())),
+  active(): Pick<OwnSpan, "context"> | undefined {
+    const span = trace.getSpan(contexts().active());
+    return span && { context: trace.setSpan(ROOT_CONTEXT, span) };
+  },
   start(name, { kind, parent, links = [], attributes }): OwnSpan {
     const span = apiTracer().startSpan(name, {
       kind: SpanKind[kind ?? "INTERNAL"],

@@ -12,6 +12,9 @@ export interface Span {
   end(failure?: string): void;
 }
 
+/** A `Span`, or a span of the program, which only the tracer can read. */
+export type ActiveSpan = object;
+
 export interface SpanOptions {
   readonly kind?: "CLIENT" | "SERVER" | "CONSUMER";
   /** Without a valid one, the span starts a trace. */
@@ -22,11 +25,13 @@ export interface SpanOptions {
 }
 
 export interface Tracer {
-  /** The active span. */
+  /** The trace of the active span. */
   current(): string | undefined;
+  /** The active span itself, for `within`. */
+  active(): ActiveSpan | undefined;
   start(name: string, options: SpanOptions): Span;
   /** Makes a span, or none, the active one for `run` and all that it starts. */
-  within<Value>(span: Span | string | undefined, run: () => Value): Value;
+  within<Value>(span: ActiveSpan | string | undefined, run: () => Value): Value;
 }
 
 /** Has a tracer once a node has found OpenTelemetry's SDK, which serves the whole process. */
@@ -34,6 +39,14 @@ export const tracing: { tracer: Tracer | undefined } = { tracer: undefined };
 
 export function errorName(error: unknown): string {
   return error instanceof Error ? error.name : "Error";
+}
+
+/** Runs what has waited, in the trace that was active when it began to wait. */
+export function inTrace<Value>(
+  trace: string | undefined,
+  run: () => Value,
+): Value {
+  return tracing.tracer ? tracing.tracer.within(trace, run) : run();
 }
 
 /** Returns `run` so that it continues the trace that is active now. */
@@ -46,5 +59,5 @@ export function inCurrentTrace<Given>(
 
 /** Runs what serves many callers, and must not stay in the trace of the one that woke it. */
 export function outsideTraces<Value>(run: () => Value): Value {
-  return tracing.tracer ? tracing.tracer.within(undefined, run) : run();
+  return inTrace(undefined, run);
 }

@@ -43,6 +43,3 @@ export interface AnyState {
   /** The children of a machine. */
   readonly children?: Readonly<Record<string, AnyRef | undefined>>;
 }
-
-/** Calls `run` in some async context. */
-export type Around = <Value>(run: () => Value) => Value;

@@ -4,12 +4,12 @@
  *
  * @module
  */
-import type { Around, Logic } from "./logic.ts";
+import type { Logic } from "./logic.ts";
 import type { WithMailbox } from "./mailbox.ts";
 
 /** Returns the logic such that `around` wraps the steps for events whose type starts with `prefix`, and their effects. */
 export function steppingWithin(
-  around: Around,
+  around: (step: () => void) => void,
   logic: Logic,
   prefix = "",
 ): Logic {

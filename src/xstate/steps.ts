@@ -23,6 +23,7 @@ import {
   type Witness,
   witnessOf,
 } from "./witness.ts";
+import { asHost, type HostContext, hostContexts } from "./host_context.ts";
 
 interface Event {
   readonly type: string;
@@ -46,8 +47,11 @@ const WAITING_PER_STEP = 10;
 /** What a child's cycle counts for in its parent, which may restart the child endlessly. */
 const CHILD_CYCLE_STEPS = ITERATIONS_MAX / 2;
 
+const CONTEXT = Symbol("context");
+
 interface Actor {
   [WITNESS]?: Witness;
+  [CONTEXT]?: HostContext | undefined;
   readonly id: string;
   readonly logic: {
     readonly config?: { readonly options?: { maxIterations?: number } };
@@ -79,6 +83,7 @@ export function watchSteps(ref: object, endsCycles = true): void {
   watchMachine(actor.logic);
   const witness = witnessOf(ref as AnyRef);
   if (witness) actor[WITNESS] = witness;
+  actor[CONTEXT] = hostContexts.get((ref as AnyRef).system);
   actor._initState = initState;
   actor._process = endsCycles ? limitedStep : step;
   actor.mailbox._process = actor._process.bind(actor);
@@ -121,7 +126,7 @@ export function asFirstStep<Result>(
   stepping.ref = ref as AnyRef;
   const stopwatch = stopwatchOf(ref), begun = stopwatch?.begin();
   try {
-    const first = run();
+    const first = asHost(ref, run);
     const snapshot = first as Actor["_snapshot"] | undefined;
     watchValue(snapshot?.context, "context");
     if (snapshot?.status === "error") thrownOn(snapshot.error, "xstate.init");
@@ -150,7 +155,13 @@ function initState(this: Actor, stored: unknown): void {
 function start(this: Actor): unknown {
   const run = (): unknown => this.constructor.prototype.start.call(this);
   return asPartOfStep(() =>
-    timed(stopwatchOf(this), this as never, init, "action", run)
+    timed(
+      stopwatchOf(this),
+      this as never,
+      init,
+      "action",
+      () => asHost(this, run),
+    )
   );
 }
 
@@ -166,7 +177,9 @@ function step(this: Actor, event: Event): void {
   let hasSucceeded = false;
   beginStep();
   try {
-    this.constructor.prototype._process.call(this, event);
+    const { _process: process } = this.constructor.prototype;
+    if (this[CONTEXT]) this[CONTEXT].run(process, this, event);
+    else process.call(this, event);
     const { context, status } = this._snapshot;
     if (status !== "error") hasSucceeded = true;
     if (hasSucceeded) resumed?.();

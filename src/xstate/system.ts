@@ -24,6 +24,7 @@ import {
 } from "./mailbox.ts";
 import { indexTimers, type TimerSystem } from "./timer_index.ts";
 import { requirePrivateMembers } from "./private_members.ts";
+import { asHost } from "./host_context.ts";
 
 type System = AnyRef["system"];
 
@@ -214,7 +215,7 @@ export function dispose(ref: AnyRef): void {
   const disposer = disposers.get(ref);
   disposers.delete(ref);
   try {
-    disposer?.();
+    if (disposer) asHost(ref, disposer);
   } catch (error) {
     reportLate(ref, error);
   }

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { AsyncLocalStorage } from "node:async_hooks";
+import { setTimeout as pause } from "node:timers/promises";
 import { context, SpanStatusCode, trace } from "@opentelemetry/api";
 import { AsyncLocalStorageContextManager } from "@opentelemetry/context-async-hooks";
 import { type ReadableSpan, TracerProvider } from "@opentelemetry/sdk-trace";
@@ -14,7 +15,6 @@ import {
   sendTo,
   setup,
 } from "xstate";
-import { areDifferent, callersContext } from "../../src/ports/async_context.ts";
 import { eventually } from "../support/eventually.ts";
 import { Replicas } from "../durable/replicas.ts";
 import {
@@ -304,52 +304,57 @@ Deno.test("a callback of a saved actor starts in the trace of its request", asyn
   });
 });
 
-Deno.test("callers that differ only in their trace cause no warning of shared contexts", async () => {
-  // A node loads the tracer.
-  await using _ = await startNode({ topologies: {}, warnings: false });
-  const capture = () => tracer.startActiveSpan("request", callersContext);
-  assert.ok(!areDifferent(capture(), capture()));
-  assert.ok(
-    areDifferent(capture(), new AsyncLocalStorage().run("ann", capture)),
-  );
-});
-
-Deno.test("the step of a postponed event, and its work, are in the trace of its sender", async () => {
-  const durable = { store: new MemoryStore() };
-  await using node = await startNode({ topologies: {}, durable });
-  const seen: string[] = [], senders = new Map<unknown, string>();
-  const pay = fromPromise(({ input }) => {
-    const id = trace.getActiveSpan()?.spanContext().traceId;
-    seen.push(`${input} in the trace of ${senders.get(id)}`);
-    return Promise.resolve();
-  });
-  node.host(
-    "seat",
-    createMachine({
-      initial: "free",
-      states: {
-        free: { on: { buy: "paying" } },
-        paying: {
-          on: { buy: postpone },
-          invoke: { src: pay, input: ({ event }) => event.by, onDone: "free" },
+for (
+  const [kind, options] of Object.entries(
+    {
+      keyed: { store: false },
+      saved: { store: { everyMs: 100 } },
+      durable: {},
+    } as const,
+  )
+) {
+  Deno.test(`the step of a ${kind} actor's postponed event, and its work, are in the trace of its sender`, async () => {
+    const durable = { store: new MemoryStore() };
+    await using node = await startNode({ topologies: {}, durable });
+    const seen: string[] = [], senders = new Map<unknown, string>();
+    const pay = fromPromise(({ input }) => {
+      const id = trace.getActiveSpan()?.spanContext().traceId;
+      seen.push(`${input} in the trace of ${senders.get(id)}`);
+      return pause(20);
+    });
+    node.host(
+      "seat",
+      createMachine({
+        initial: "free",
+        states: {
+          free: { on: { buy: "paying" } },
+          paying: {
+            on: { buy: postpone },
+            invoke: {
+              src: pay,
+              input: ({ event }) => event.by,
+              onDone: "free",
+            },
+          },
         },
-      },
-    }),
-  );
-  await Promise.all(
-    ["ann", "bob"].map((by) =>
-      tracer.startActiveSpan(by, (span) => {
-        senders.set(span.spanContext().traceId, by);
-        return node.actor("seat", "1").ask({ type: "buy", by });
-      })
-    ),
-  );
-  await eventually(() => assert.equal(seen.length, 2));
-  assert.deepEqual(seen, [
-    "ann in the trace of ann",
-    "bob in the trace of bob",
-  ]);
-});
+      }),
+      options,
+    );
+    await Promise.all(
+      ["ann", "bob"].map((by) =>
+        tracer.startActiveSpan(by, (span) => {
+          senders.set(span.spanContext().traceId, by);
+          return node.actor("seat", "1").ask({ type: "buy", by });
+        })
+      ),
+    );
+    await eventually(() => assert.equal(seen.length, 2));
+    assert.deepEqual(seen, [
+      "ann in the trace of ann",
+      "bob in the trace of bob",
+    ]);
+  });
+}
 
 Deno.test("with a tracer, the children of a restarted supervisor still don't restart as their crasher", async () => {
   await using node = await startNode({ topologies: {}, warnings: false });

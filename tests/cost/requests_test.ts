@@ -1,4 +1,4 @@
-// Actors keep their callers' async contexts for a while. That must not keep the bodies of finished requests in memory.
+// An actor that a request has called must not keep the request's `AsyncLocalStorage` in memory.
 import assert from "node:assert/strict";
 import { AsyncLocalStorage } from "node:async_hooks";
 import { createMachine, fromCallback, fromPromise, raise } from "xstate";
@@ -8,7 +8,7 @@ import { simulationWithContexts } from "../node/tenant_stage.ts";
 import { eventually } from "../support/eventually.ts";
 import { liveMb } from "../support/heap.ts";
 
-Deno.test("saved actors free their requests, unless a timer was set within one", async () => {
+Deno.test("saved actors free their requests, even if a timer was set within one", async () => {
   await using node = await startNode({
     topologies: {},
     warnings: false,
@@ -29,7 +29,7 @@ Deno.test("saved actors free their requests, unless a timer was set within one",
       node.actor(type, String(n)).ask({ type: "add" }, { timeoutMs: 60_000 });
     return request.run(
       body,
-      () => n % 2 ? add("plain") : request.run(undefined, add, "timed"),
+      () => n % 2 ? add("plain") : add("timed"),
     );
   }
   while (bodies.length < 400) {
@@ -104,55 +104,45 @@ const asking = (
 ): Call =>
 (node, key) => node.actor(type, sharedKey ?? key).ask(event);
 
-/** What each request does, and how many requests may stay in memory afterwards. */
-const uses: readonly (readonly [what: string, call: Call, keptMax: number])[] =
+/** What each request does. */
+const uses: readonly (readonly [what: string, call: Call])[] = [
   [
-    [
-      "spawned actors",
-      (node, key) =>
-        node.spawn(`session-${key}`, session).ask({ type: "ring" }),
-      0,
-    ],
-    ["the callbacks of saved actors", asking("saved", { type: "listen" }), 0],
-    [
-      "saved promises that a callback has replaced",
-      asking("saved", { type: "connect" }),
-      0,
-    ],
-    [
-      "the fired timers of keyed actors",
-      asking("keyed", { type: "later", ms: 500 }),
-      0,
-    ],
-    [
-      "the fired timers of saved actors",
-      asking("saved", { type: "later", ms: 500 }),
-      0,
-    ],
-    [
-      "the fired timers of unloaded durable actors",
-      asking("durable", { type: "later", ms: 500 }),
-      0,
-    ],
-    [
-      "the distant timers of unloaded durable actors",
-      asking("durable", { type: "later", ms: 86_400_000 }),
-      0,
-    ],
-    [
-      "the many timers of one saved actor",
-      asking("saved", { type: "later", ms: 3_600_000 }, "stock"),
-      17,
-    ],
-    [
-      "the many timers of one durable actor",
-      asking("busy", { type: "later", ms: 3_600_000 }, "stock"),
-      18,
-    ],
-  ];
+    "spawned actors",
+    (node, key) => node.spawn(`session-${key}`, session).ask({ type: "ring" }),
+  ],
+  ["the callbacks of saved actors", asking("saved", { type: "listen" })],
+  [
+    "saved promises that a callback has replaced",
+    asking("saved", { type: "connect" }),
+  ],
+  [
+    "the fired timers of keyed actors",
+    asking("keyed", { type: "later", ms: 500 }),
+  ],
+  [
+    "the fired timers of saved actors",
+    asking("saved", { type: "later", ms: 500 }),
+  ],
+  [
+    "the fired timers of unloaded durable actors",
+    asking("durable", { type: "later", ms: 500 }),
+  ],
+  [
+    "the distant timers of unloaded durable actors",
+    asking("durable", { type: "later", ms: 86_400_000 }),
+  ],
+  [
+    "the many timers of one saved actor",
+    asking("saved", { type: "later", ms: 3_600_000 }, "stock"),
+  ],
+  [
+    "the many timers of one durable actor",
+    asking("busy", { type: "later", ms: 3_600_000 }, "stock"),
+  ],
+];
 
-for (const [what, call, keptMax] of uses) {
-  Deno.test(`${what} keep ${keptMax === 0 ? "no" : "few"} requests in memory`, async () => {
+for (const [what, call] of uses) {
+  Deno.test(`${what} keep no requests in memory`, async () => {
     const sim = simulationWithContexts(),
       durable = { store: new MemoryStore() };
     const node = await sim.settle(
@@ -179,6 +169,6 @@ for (const [what, call, keptMax] of uses) {
     const kept = bodies.filter((body) => body.deref()).length;
     await sim.settle(node.stop());
     // The garbage collector may miss a few.
-    assert.ok(kept <= keptMax + 5, `${kept} of 100 bodies are still in memory`);
+    assert.ok(kept <= 5, `${kept} of 100 bodies are still in memory`);
   });
 }

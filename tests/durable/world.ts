@@ -33,6 +33,7 @@ import {
 import type { SentEvent } from "../../src/durable/format/message.ts";
 import { mortalStore } from "../support/store_link.ts";
 import { checkTransition, failTest } from "./activation_chart.ts";
+import { hostContext } from "../../src/ports/async_context.ts";
 
 export { intercepted, mortalStore } from "../support/store_link.ts";
 
@@ -158,6 +159,7 @@ export class TestNode {
         ...options,
         machine,
         version: versionOf(machine),
+        asyncContext: hostContext(),
       });
     }
     startTree(durableChild(this.replica).logic, { clock });

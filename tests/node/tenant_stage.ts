@@ -7,7 +7,8 @@
  * @module
  */
 // deno-lint-ignore-file no-explicit-any -- one machine serves as every kind of actor
-import { AsyncResource } from "node:async_hooks";
+import assert from "node:assert/strict";
+import { AsyncLocalStorage, AsyncResource } from "node:async_hooks";
 import { setTimeout as pause } from "node:timers/promises";
 import {
   type AnyStateMachine,
@@ -20,16 +21,19 @@ import {
   sendTo,
   stopChild,
 } from "xstate";
-import { postpone, reply, startNode } from "../../mod.ts";
+import { nodeOf, postpone, reply, startNode } from "../../mod.ts";
 import { fromSteps, MemoryStore } from "../../src/durable/mod.ts";
 import { simulation } from "../../src/sim/mod.ts";
 import { intercepted } from "../support/store_link.ts";
-import { type Kind, tenant } from "./tenants.ts";
 
+export const kinds = ["named", "keyed", "saved", "durable"] as const;
+export type Kind = typeof kinds[number];
+
+export const tenant: AsyncLocalStorage<string> = new AsyncLocalStorage();
 export const tenants: readonly string[] = ["ann", "bob", "cy"];
 
-/** Whose values a place has seen: those of its own caller, of the start, of another caller, or none at all. */
-export type Verdict = "own" | "start" | "foreign" | "none";
+/** The keys, or the names, of the actors. */
+export const keys: readonly string[] = ["a", "b", "c", "dan"];
 
 /** Makes a call for each tenant, in one turn of the event loop. */
 export function asEach(call: (by: string) => unknown): Promise<any[]> {
@@ -37,8 +41,10 @@ export function asEach(call: (by: string) => unknown): Promise<any[]> {
 }
 
 /** A simulation whose timers keep the async context in which they were set, as real timers do. */
-export function simulationWithContexts(): ReturnType<typeof simulation> {
-  const sim = simulation({ seed: 1 }),
+export function simulationWithContexts(
+  seed = 1,
+): ReturnType<typeof simulation> {
+  const sim = simulation({ seed }),
     set = sim.clock.setTimeout.bind(sim.clock);
   sim.clock.setTimeout = (fire, ms) => set(AsyncResource.bind(fire), ms);
   return sim;
@@ -46,38 +52,44 @@ export function simulationWithContexts(): ReturnType<typeof simulation> {
 
 export class Stage {
   readonly kind: Kind;
-  readonly memory: MemoryStore = new MemoryStore();
-  /** By place. */
-  readonly verdicts: Map<string, Set<Verdict>> = new Map();
-  /** Places count only while this is set. */
-  isWatching = false;
-  /** Who causes what has no event of its own, such as a load. Default: the tenant that has the key's name. */
-  cause: string | undefined;
-  /** These places then set their tenant with `enterWith`, as a job does that takes its tenant from its input. */
-  entering: readonly string[] = [];
+  readonly #memory = new MemoryStore();
+  /** The values that each place has seen. */
+  readonly seen: Map<string, Set<unknown>> = new Map();
+  /** The `sendBack` of each running callback. */
+  readonly emitters: Set<(event: any) => void> = new Set();
   /** Undefined on the real clock and network. */
   readonly #sim: ReturnType<typeof simulation> | undefined;
   readonly #nodes: any[] = [];
+  readonly #index = { one: () => this.note("index") && 1 };
   readonly #failed = new Set<string>();
   /** The sleeps on the real clock, whose timers must have fired when the test ends. */
   readonly #sleeps: Promise<void>[] = [];
 
-  constructor(kind: Kind, isReal: boolean) {
+  /** Without a seed, it uses the real clock and network. */
+  constructor(kind: Kind, seed?: number) {
     this.kind = kind;
-    if (!isReal) this.#sim = simulationWithContexts();
+    if (seed !== undefined) this.#sim = simulationWithContexts(seed);
   }
 
-  /** Notes what a place sees now. The values of any of the `owners` count as its own. */
-  note(place: string, ...owners: (string | undefined)[]): true {
-    if (!this.isWatching) return true;
-    const saw = tenant.getStore(),
-      verdicts = this.verdicts.get(place) ?? new Set();
-    if (saw === undefined) verdicts.add("none");
-    else if (saw === "node" || saw === "host") verdicts.add("start");
-    else verdicts.add(owners.includes(saw) ? "own" : "foreign");
-    this.verdicts.set(place, verdicts);
-    if (this.entering.includes(place) && owners[0]) tenant.enterWith(owners[0]);
+  /** Notes what a place sees now. */
+  note(place: string): true {
+    this.seen.set(
+      place,
+      (this.seen.get(place) ?? new Set()).add(tenant.getStore()),
+    );
     return true;
+  }
+
+  /** Asserts that each of these places, separated by commas, was reached. No place may have seen anything but the host's value. */
+  expect(places: string): void {
+    const value = this.kind === "named" ? "node" : "host";
+    const all = new Set([...places.split(", "), ...this.seen.keys()]);
+    assert.deepEqual(
+      Object.fromEntries(
+        [...all].map((it) => [it, [...this.seen.get(it) ?? []]]),
+      ),
+      Object.fromEntries([...all].map((it) => [it, [value]])),
+    );
   }
 
   async wait(ms: number): Promise<void> {
@@ -103,36 +115,20 @@ export class Stage {
     );
   }
 
-  /** Lets another tenant keep the node busy for `ms`, on a key of its own. */
-  async keepBusy(node: any, ms: number, everyMs: number): Promise<void> {
-    const actor = this.actor(node, "dan"),
-      method = this.kind === "durable" ? "enqueue" : "ask";
-    for (let at = 0; at < ms; at += everyMs) {
-      await this.settle(
-        tenant.run("dan", () => actor[method]({ type: "noop", by: "dan" })),
-      );
-      await this.wait(everyMs);
-    }
-  }
-
-  /** Starts a node that runs the machine, and begins to watch. */
+  /** Starts a node that runs the machine. */
   async ready(options?: object, settings?: object): Promise<any> {
     const node = await this.start(settings);
     this.host(node, options);
     await this.wait(this.#sim ? 3_000 : 0);
-    this.isWatching = true;
     return node;
   }
 
-  /** Starts a node. `setUp` runs in the same call of `run` as `startNode`. */
+  /** Starts a node.  */
   async start(
     settings: object = {},
-    setUp?: (node: any) => void,
   ): Promise<any> {
-    const store = intercepted(this.memory, (call, key, given) => {
-      const method = String(key);
-      this.#noteStoreCall(method, given);
-      return /^(append|load|read|find|addL)/.test(method)
+    const store = intercepted(this.#memory, (call, key) => {
+      return /^(append|load|read|find|addL)/.test(String(key))
         ? this.#sleep(2).then(call)
         : call();
     });
@@ -148,26 +144,29 @@ export class Stage {
     return await this.settle(tenant.run("node", async () => {
       const node = await startNode(all, world);
       this.#nodes.push(node);
-      setUp?.(node);
       return node;
     }));
   }
 
-  /** Hosts the machine as the type `shop`, or spawns it under each key that the scenes use. */
+  /** Hosts the machine as the type `shop`, or spawns it under each key. */
   host(node: any, options: object = {}, version = "1"): void {
     const machine = this.machine(version);
-    const validate = (value: any) =>
-      this.note("accepts", value.by) && { value };
+    const validate = (value: any) => this.note("accepts") && { value };
     const accepts = { "~standard": { version: 1, vendor: "trial", validate } };
     const hooks = {
       accepts,
-      input: (key: string) => this.note("input", this.cause ?? key) && { key },
-      migrate: (state: any) =>
-        this.note("migrate", this.cause ?? state.context.key) && state,
+      input: (key: string) => this.note("input") && { key },
+      migrate: (state: any) => this.note("migrate") && state,
     };
+    const intensity = { restarts: 1_000, withinMs: 1 };
     const ofKind = {
-      keyed: { store: false },
-      saved: { store: { everyMs: 50 }, idleMs: 60_000 },
+      keyed: { store: false, intensity },
+      saved: {
+        store: { everyMs: 50 },
+        idleMs: 2_000,
+        keysMax: 3,
+        index: this.#index,
+      },
       durable: this.#durableOptions(),
     };
     tenant.run("host", () => {
@@ -178,15 +177,19 @@ export class Stage {
           ...options,
         });
       }
-      for (const key of ["a", "dan", ...tenants]) {
-        node.spawn(key, machine, { accepts, input: { key }, ...options });
+      for (const key of keys) {
+        node.spawn(key, machine, {
+          accepts,
+          input: { key },
+          intensity,
+          ...options,
+        });
       }
     });
   }
 
   machine(version: string): AnyStateMachine {
-    const noting = (place: string) => ({ event }: any) =>
-      this.note(place, event.by ?? event.output);
+    const noting = (place: string) => (_?: unknown) => this.note(place);
     const last = assign(({ event }: any) => ({
       last: event.by ?? event.output,
     }));
@@ -194,15 +197,14 @@ export class Stage {
     return createMachine({
       version,
       context: ({ input }: any) => input,
-      entry: ({ context }: any) =>
-        this.note("entry", this.cause ?? context.key),
+      entry: noting("entry"),
       initial: "open",
       states: {
         open: { on: { close: "closed" } },
         closed: {
           on: {
             open: "open",
-            add: postpone,
+            add: { ...postpone, guard: noting("guard of a postponed event") },
             start: postpone,
             later: postpone,
             crash: postpone,
@@ -255,9 +257,9 @@ export class Stage {
         ring: {
           actions: enqueueActions(({ enqueue, event }: any) => {
             const { by } = event;
-            this.note("timer", by);
+            this.note("timer");
             if (event.fails) this.#failOnce(by);
-            enqueue(() => this.note("action", by));
+            enqueue(() => this.note("action"));
             if (event.loops) enqueue.raise(event, { delay: event.ms });
             else {enqueue.spawnChild("work", {
                 id: `after ${by}`,
@@ -278,17 +280,25 @@ export class Stage {
         },
         "xstate.done.actor.*": { actions: [last, noting("result")] },
         "xstate.error.actor.*": {
-          actions: ({ event }: any) => this.note("failure", event.actorId),
+          actions: noting("failure"),
         },
         noop: { actions() {} },
+        // As a job does that takes its tenant from its input.
+        enter: { actions: ({ event }: any) => tenant.enterWith(event.by) },
+        // As a scheduler does, which starts a job for each of its tenants.
+        impersonate: {
+          actions: ({ self, event: { by } }: any) =>
+            tenant.run(by, () => {
+              const node = nodeOf(self);
+              this.actor(node, "dan").send({ type: "add", by });
+            }),
+        },
         crash: { actions: assign(() => JSON.parse("{")) },
-        crashNow: { actions: assign(() => JSON.parse("{")) },
       },
     } as any, { actors: this.#work() });
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.isWatching = false;
     for (const node of this.#nodes) await this.settle(node.stop());
     for (const sleep of this.#sleeps) await sleep;
   }
@@ -296,11 +306,12 @@ export class Stage {
   #work(): any {
     const job = (place: string) =>
       fromPromise(async ({ input: { by, ms = 10 }, signal }: any) => {
-        this.note(place, by);
+        this.note(place);
         signal.addEventListener(
           "abort",
-          () => this.note(`abort of ${place}`, this.cause ?? by),
+          () => this.note(`abort of ${place}`),
         );
+        tenant.enterWith(by);
         await this.#sleep(ms);
         return by;
       });
@@ -309,7 +320,7 @@ export class Stage {
       limited: job("limited job"),
       timed: job("timed job"),
       flaky: fromPromise(async ({ input: { by } }: any) => {
-        this.note("retried job", by);
+        this.note("retried job");
         this.#failOnce(by);
         return await by;
       }),
@@ -317,49 +328,35 @@ export class Stage {
         for (const name of ["one", "two"]) {
           await step(
             name,
-            () => this.note("workflow step", by) && this.#sleep(ms),
+            () => this.note("workflow step") && this.#sleep(ms),
           );
         }
         return by;
       }),
       callback: fromCallback(({ input, receive, sendBack }: any) => {
-        const by = this.cause ?? input.by;
-        this.note("callback", by);
+        const { by } = input;
+        this.note("callback");
+        // As an emitter does that all requests share.
+        this.emitters.add(sendBack);
         receive((event: any) => {
-          this.note("receive", event.by);
+          this.note("receive");
           sendBack({ type: "pong", by: event.by });
         });
         void this.#sleep(200).then(() => sendBack({ type: "tick", by }));
-        return () => this.note("cleanup", this.cause ?? by);
+        return () => this.note("cleanup") && this.emitters.delete(sendBack);
       }),
     };
   }
 
   #durableOptions(): object {
-    const retryIf = (error: Error) => this.note("retryIf", error.message);
-    const priority = ({ input }: any) => this.note("priority", input.by) && 0;
-    const last = ({ context }: any) =>
-      this.note("index", context.last ?? this.cause ?? context.key) && 1;
+    const retryIf = () => this.note("retryIf");
+    const priority = () => this.note("priority") && 0;
     const work = {
       limited: { concurrency: 1, priority },
-      flaky: { attempts: 2, pauseMs: 100_000, retryIf },
+      flaky: { attempts: 2, pauseMs: 100, retryIf },
       timed: { timeoutMs: 50, attempts: 1 },
     };
-    return { work, index: { last } };
-  }
-
-  /** A call that names one key belongs to the tenant of that key. A list belongs to its caller, and any other call to nobody. */
-  #noteStoreCall(method: string, given: unknown[]): void {
-    if (/^(list|count)/.test(method)) {
-      return void this.note("store.list", this.cause);
-    }
-    const text = JSON.stringify(
-      given,
-      (_, value) => typeof value === "bigint" ? 0 : value,
-    );
-    const [key, ...others] = new Set(text.match(/(?<="shop\/)\w+/g));
-    const place = /^(append|load)$/.test(method) ? method : "other";
-    this.note(`store.${place}`, others.length === 0 ? key : undefined);
+    return { work, index: this.#index };
   }
 
   #failOnce(by: string): void {

@@ -1,12 +1,6 @@
 import assert from "node:assert/strict";
 import { AsyncLocalStorage, createHook } from "node:async_hooks";
-import process from "node:process";
-import {
-  areDifferent,
-  currentContext,
-  isSame,
-  startContext,
-} from "../../src/ports/async_context.ts";
+import { currentContext, startContext } from "../../src/ports/async_context.ts";
 
 // Only Node calls the hook. On Deno and Bun, such tools see no context at all.
 Deno.test("a captured context is no open handle by the rule of Jest's --detectOpenHandles", () => {
@@ -33,25 +27,4 @@ Deno.test("enterWith within the start's context doesn't reach the next use of th
     })
   );
   assert.deepEqual(seen, ["start", "start"]);
-});
-
-// This fails if a runtime renames the private fields in which it keeps the stores.
-Deno.test("Deno and Node tell whether two contexts are the same, and Bun claims neither", () => {
-  const tenant = new AsyncLocalStorage<string>(), tells = !process.versions.bun;
-  const capture = () => [currentContext(), currentContext()] as const;
-  const [none, alsoNone] = capture(),
-    [ann, alsoAnn] = tenant.run("ann", capture),
-    [bob] = tenant.run("bob", capture);
-  for (const [one, other] of [[none, alsoNone], [ann, alsoAnn]] as const) {
-    assert.deepEqual([isSame(one, other), areDifferent(one, other)], [
-      tells,
-      false,
-    ]);
-  }
-  for (const [one, other] of [[none, ann], [ann, none], [ann, bob]] as const) {
-    assert.deepEqual([isSame(one, other), areDifferent(one, other)], [
-      false,
-      tells,
-    ]);
-  }
 });

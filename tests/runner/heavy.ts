@@ -59,7 +59,6 @@ export const heavy: readonly string[] = [
   "tests/metrics/expiry_test.ts",
   "tests/metrics/series_test.ts",
   "tests/node/freeze/readers_test.ts",
-  "tests/node/postponed_tenants_test.ts",
   "tests/oracle/oracle_test.ts",
   "tests/overlays/bursts_test.ts",
   "tests/overlays/client_gaps_test.ts",

@@ -3,7 +3,6 @@
  *
  * @module
  */
-import type { FromCaller } from "../actor/turn.ts";
 import {
   type Batch,
   type Message,
@@ -25,7 +24,7 @@ export interface Local {
   readonly lease: Lease;
   readonly relay: Relay;
   readonly host: {
-    accept(batch: Batch, reply: Reply, callers: readonly FromCaller[]): void;
+    accept(batch: Batch, reply: Reply): void;
     receive(batch: Batch): Promise<readonly Outcome[]>;
     watch(
       id: string,

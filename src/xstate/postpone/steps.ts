@@ -132,6 +132,6 @@ function runReady(
     if (!events.take(release)) continue;
     // The report of a crash names the event that the mailbox has.
     current.value = release.postponed.event;
-    release.postponed.context!.runInAsyncScope(() => run(release));
+    events.host.inTrace!(release.postponed.trace, () => run(release));
   }
 }

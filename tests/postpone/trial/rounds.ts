@@ -65,7 +65,7 @@ class Rounds {
 
   readonly #steps: number[] = [];
   readonly #ticks = new Set<number>();
-  /** The events whose step ran in the async context of another caller. */
+  /** The events whose step ran in the async context of a caller. */
   readonly #strangers: number[] = [];
   /** Has a key for each `ask`, whose value is undefined until it is answered. */
   readonly #answers = new Map<number, string | undefined>();
@@ -124,7 +124,7 @@ class Rounds {
     await cluster.advance(6_000);
     this.#checkAnswers();
     this.#checkReports();
-    assert.deepEqual(this.#strangers, [], "steps in another caller's context");
+    assert.deepEqual(this.#strangers, [], "steps in a caller's context");
     if (!model.isOver || cluster.kind === "durable") {
       assert.deepEqual((await cluster.contextOf(this.#actor)).log, model.log);
     }
@@ -154,10 +154,7 @@ class Rounds {
 
   #noteStep(n: number): void {
     this.#steps.push(n);
-    const caller = callerContext.getStore();
-    // A durable actor that is loaded again no longer has its callers' contexts.
-    const isLost = this.#cluster.kind === "durable" && caller === undefined;
-    if (this.#isLocal && caller !== n && !isLost) this.#strangers.push(n);
+    if (callerContext.getStore() !== undefined) this.#strangers.push(n);
   }
 
   #doAnything(): void | Promise<void> {
