@@ -81,7 +81,7 @@ export const BEHIND_MS = 1_000;
 /** For so many later events, the actor remembers one that the program may repeat with its id. */
 export const REPEATABLE_MAX = 1_024;
 
-/** How often a postponed event that travels alone is repeated while an older one waits too, in ms. */
+/** How often a waiting event that travels alone is repeated while an older one waits too, in ms. */
 export const POLL_MS = 5_000;
 
 // Batches

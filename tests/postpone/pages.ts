@@ -8,7 +8,12 @@ import { type Node, postpone, reply } from "rookery";
 import { connect } from "rookery/client";
 import { serve } from "rookery/serve";
 import { SeededRandom } from "rookery/sim";
-import { type AnyStateMachine, assign, createMachine } from "xstate";
+import {
+  type AnyStateMachine,
+  assign,
+  createMachine,
+  enqueueActions,
+} from "xstate";
 import { someOf } from "../support/sim_scenario.ts";
 import { type Actor, Cluster, type Kind, name } from "./cluster.ts";
 
@@ -65,6 +70,23 @@ export const shop = createMachine({
       })),
     },
     call: { actions: keepReply },
+    hold: {
+      actions: assign(({ context, event }: any) => ({
+        callers: [...context.callers ?? [], event.reply],
+      })),
+    },
+    release: {
+      actions: enqueueActions(({ context, enqueue }: any) => {
+        for (const to of context.callers) {
+          enqueue(reply(() => "hello", { to: () => to }));
+        }
+      }),
+    },
+    refuse: {
+      actions: reply(() => Promise.reject(new Error("no")), {
+        to: ({ context }: any) => context.caller,
+      }),
+    },
     isAborted: {
       actions: reply(({ context }: any) =>
         context.caller.signal.aborted
@@ -189,6 +211,9 @@ export class Site {
         "note",
         "call",
         "answer",
+        "hold",
+        "release",
+        "refuse",
       ],
       authorize: ({ event }: any) => {
         if (event) this.authorized++;
@@ -200,6 +225,7 @@ export class Site {
         replies: {
           buy: (sold: string) => sold,
           call: (text: string) => text,
+          hold: (text: string) => text,
           order: (text: string) => text,
         },
       },

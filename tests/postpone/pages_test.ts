@@ -125,7 +125,7 @@ testPages(
 
 testPages(
   movingKinds,
-  "in batches, a late reply holds up no later event",
+  "a late reply holds up no later event",
   async (site, cluster) => {
     await site.start();
     const { actor } = await site.page();
@@ -133,8 +133,38 @@ testPages(
     await cluster.advance(100);
     assert.ok(await msOf(cluster, actor.send({ type: "answer" })) < 500);
     assert.equal(await cluster.settle(called), "hello");
+    assert.equal(site.authorized, 2);
   },
-  ["batches", "socket"],
+);
+
+testPages(
+  movingKinds,
+  "more late replies than a browser has connections hold up no later event",
+  async (site, cluster) => {
+    await site.start();
+    const { actor } = await site.page();
+    const calls = upTo(8).map(() => outcomeOf(actor.ask({ type: "hold" })));
+    await cluster.advance(1_000);
+    assert.ok(await msOf(cluster, actor.send({ type: "release" })) < 500);
+    const answers = Promise.all(calls);
+    assert.ok(await msOf(cluster, answers) < 500);
+    assert.deepEqual(await answers, upTo(8).map(() => "hello"));
+  },
+  ["alone"],
+);
+
+testPages(
+  movingKinds,
+  "a late reply that is a refusal fails its call, although the response has begun",
+  async (site, cluster) => {
+    await site.start();
+    const { actor } = await site.page();
+    const called = actor.ask({ type: "call" }).catch(Object);
+    await cluster.settle(actor.send({ type: "refuse" }));
+    const { code, isUncertain } = await cluster.settle<any>(called);
+    assert.deepEqual([code, isUncertain], ["refused", false]);
+  },
+  ["alone"],
 );
 
 testPages(

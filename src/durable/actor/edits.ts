@@ -9,7 +9,7 @@ import {
   unknownHost,
 } from "../../protocol/messaging/edits.ts";
 import { digestOf } from "../../wire/digest.ts";
-import { laneOf } from "../format/lanes.ts";
+import { laneOf, turnedAway } from "../format/lanes.ts";
 import type { EventMessage, Outcome } from "../format/message.ts";
 import type { Sent } from "../format/record.ts";
 
@@ -50,9 +50,10 @@ export function unnamedHost(
   actor: Hosted,
   { isRepeated }: Sent,
   { lane }: EventMessage,
-): Outcome & { readonly host: string } | undefined {
+): Outcome | undefined {
   if (!lane?.edit || lane.edit.length === 0 && !isRepeated) return undefined;
   const name = unknownHost(hostNameOf(actor), lane.edit[0] ?? "");
+  if (!name) return undefined;
   // If the retry is the server's own, the client must first learn that an attempt was lost.
-  return name ? { type: "done", host: isRepeated ? "" : name } : undefined;
+  return turnedAway({ turn: "unnamed", host: isRepeated ? "" : name });
 }
