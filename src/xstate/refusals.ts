@@ -60,7 +60,7 @@ function fail(this: Actor, error: unknown): void {
   const request = requestFor(refusal.to) ??
     requestFor(this.mailbox._current?.value);
   const to = refusal.to ?? request?.take();
-  if (request?.hasCaller) request.fail!("error", error);
+  if (request?.hasCaller) request.fail!("error", error, isBug(error));
   else if (typeof to === "function") to(Promise.reject(error));
   else if (!isBug(error)) reportUnheard(this as never, error);
   reportBug(this, error);

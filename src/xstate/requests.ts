@@ -27,7 +27,7 @@ interface Request {
   /** Only in memory. */
   resumed?(): void;
   readonly hasCaller?: boolean;
-  fail?(code: "error", error: unknown): void;
+  fail?(code: "error", error: unknown, freesId: boolean): void;
   dropped?(): void;
 }
 

@@ -101,7 +101,8 @@ Deno.test("with --key and --id, a durable actor gets the event once", async () =
     ),
     10,
   );
-  assert.match((await asked(world, ...send)).err, /--id needs --key/);
+  const toGroup = await asked(world, ...send, "--group");
+  assert.match(toGroup.err, /--id doesn.t work with --group/);
   const late = await asked(
     world,
     "ask",

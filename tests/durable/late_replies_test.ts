@@ -573,11 +573,10 @@ Deno.test("ids are kept for requests that were answered late, dropped or postpon
     "added",
     1,
   ]);
-  // As for a prompt request, an ordinary id is forgotten, and so is that of a request without an effect.
-  assert.deepEqual(await repeat(["add", "open"], "a"), ["added", "added", 2]);
+  assert.deepEqual(await repeat(["add", "open"], "a"), ["added", "added", 1]);
   assert.deepEqual(await repeat(["odd", "open", "learn"], "a", keepIds), [
     "unhandled",
-    "now",
+    "unhandled",
     0,
   ]);
 });

@@ -144,7 +144,6 @@ test(
           slowTake: (given) => cluster.sleep(100).then(() => take(given)),
         },
       }),
-      cluster.kind === "durable" ? { keepIdsMs: 60_000 } : {},
     );
     // The third waits behind the second.
     const askEach = (round: string) =>
@@ -155,7 +154,7 @@ test(
       ));
     const refusals = Array(3).fill({ reason: "empty" });
     assert.deepEqual(await askEach("first"), refusals);
-    // A durable actor keeps only so many ids without `keepIdsMs`.
+    // A durable actor keeps only so many ids by their number.
     await cluster.settle(Promise.all(
       Array.from(
         { length: 600 },

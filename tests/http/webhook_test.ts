@@ -31,7 +31,7 @@ async function afterRedelivery(options: object): Promise<number> {
   return (await post("ask", { type: "balance" }, "last")).json;
 }
 
-Deno.test("with keepIdsMs, a webhook that is delivered again hours later counts once at a busy actor", async () => {
-  assert.equal(await afterRedelivery({ keepIdsMs: 72 * HOUR_MS }), 5);
-  assert.equal(await afterRedelivery({}), 10);
+Deno.test("a webhook that is delivered again hours later counts once at a busy actor", async () => {
+  assert.equal(await afterRedelivery({}), 5);
+  assert.equal(await afterRedelivery({ keepIdsMs: 0 }), 10);
 });

@@ -115,8 +115,8 @@ Deno.test("a key remembers a limited number of requests and senders", () => {
   const receipts = new Receipts();
   for (let n = 0; n <= RECEIPTS_MAX; n++) receipts.begin(`${n}`);
   for (let n = 0; n <= SENDERS_MAX; n++) receipts.isNew(`${n}`, 5);
-  receipts.end("0", "snapshot");
-  receipts.end("1", [3, "7"]);
+  receipts.end({ tag: "0" } as never, "snapshot", 0);
+  receipts.end({ tag: "1" } as never, [3, "7"], 0);
   const moved = new Receipts(receipts.packed());
   assert.deepEqual(["0", "1", "2"].map((id) => moved.find(id)), [undefined, [
     3,

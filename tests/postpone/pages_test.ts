@@ -1,6 +1,5 @@
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
-import { effectId } from "rookery/durable";
 import { optimistic } from "rookery/client";
 import { KEPT_PREFIX } from "../../src/durable/format/receipts.ts";
 import { someOf } from "../support/sim_scenario.ts";
@@ -744,15 +743,15 @@ testPages(
   },
 );
 
-Deno.test("a client can't have its id kept like one of work", () =>
+Deno.test("a client's Idempotency-Key is kept by time, apart from the same id in code", () =>
   withReceipts("alone", async (site, receipts) => {
-    const event = { type: "note", item: "x" }, id = effectId({});
+    const event = { type: "note", item: "x" }, id = "a";
     const copies = () =>
       receipts.filter(({ key }) => key.startsWith(KEPT_PREFIX)).length;
     assert.equal((await site.post("ask", { event }, id)).status, 200);
-    assert.equal(copies(), 0);
-    await site.cluster.settle(site.own.ask(event, { id }));
     assert.equal(copies(), 1);
+    await site.cluster.settle(site.own.ask(event, { id }));
+    assert.equal(copies(), 2);
   }));
 
 for (const [count, chars] of [[2_048, 10], [205, 20_000]] as const) {

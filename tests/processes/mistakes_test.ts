@@ -169,24 +169,6 @@ for (const kind of Object.keys(kinds)) {
     }
     assert.match(await it.log(), /input has returned a promise/);
   });
-
-  Deno.test(`${kind}: a request id that returns with another type of event gets a warning`, async () => {
-    const add = { actions: increment };
-    const config = { context: { n: 0 }, on: { pay: add, refund: add } };
-    await using it = await running(kind, config as any);
-    for (const id of "aab") await it.ask("pay", { id });
-    assert.doesNotMatch(await it.log(), /request id/);
-    let { actor } = it;
-    if (kind !== "keyed") {
-      await it.sim.settle(it.node.stop());
-      const next: any = await it.start();
-      next.host("it", createMachine(config as any), Reflect.get(kinds, kind));
-      actor = next.actor("it", "1");
-    }
-    const refund = actor.ask({ type: "refund" }, { id: "a" });
-    assert.equal((await it.sim.settle<any>(refund)).context.n, 2);
-    assert.match(await it.log(), /it\/1.*refund.*request id/);
-  });
 }
 
 Deno.test("the limit of a cycle spares bursts and separate calls, and a parent can raise it", async () => {

@@ -131,7 +131,7 @@ Deno.test("what an actor keeps of a page doesn't grow with its events", () => {
       "move",
       receipts.begin(`${n}`),
     );
-    receipts.end(`${n}`, [3, "7"]);
+    receipts.end({ tag: `${n}` } as never, [3, "7"], 0);
     end([3, "7"]);
     sizes.push(JSON.stringify(receipts.packed()).length);
   }

@@ -11,7 +11,7 @@ import {
   DIRECTORY_SCOPE,
   directoryTerm,
 } from "../../protocol/messaging/directory.ts";
-import { idInHeader } from "../../protocol/messaging/idempotency_key.ts";
+import { idInHeader } from "../../protocol/messaging/request_ids.ts";
 import { reasonOf } from "../../protocol/general/reason.ts";
 import { largeBodyBytesMax } from "../bodies/body.ts";
 import { Problem } from "../bodies/problem.ts";
@@ -43,7 +43,7 @@ const byKey = {
   headers: [{
     name: "Idempotency-Key",
     description:
-      "An actor with a key processes requests with the same value once, whether it is in quotes or not. Other actors ignore it.",
+      "The actor processes requests with the same value once, whether it is in quotes or not. Another event with that value gets 422.",
   }],
 };
 
@@ -52,7 +52,7 @@ const refusals = {
   409:
     "Several actors have that name, the actor ignores the event in its current state, or a durable actor has finished.",
   422:
-    "The event or a parameter is invalid, or the actor replied with an error.",
+    "The event or a parameter is invalid, the Idempotency-Key belongs to another event, or the actor replied with an error.",
   503:
     "The actor is busy or parked, ended before it replied, or its node is unreachable.",
   504: "The actor didn't reply in time.",
@@ -193,11 +193,12 @@ function routesTo({ kind, title, find }: Recipients): readonly Route[] {
       },
       refusals: isActor ? refusals : { 422: "The event is invalid." },
       async handle(call) {
-        if (call.query.has("key")) {
+        const hasId = isActor && call.request.headers.has("idempotency-key");
+        if (call.query.has("key") || hasId) {
           const isInMemory = await refusing(call, async () => {
             const recipient = recipientOf(call);
             await recipient.ask(eventOf(call), optionsOf(call));
-            return "isInMemory" in recipient && recipient.isInMemory;
+            return !("isInMemory" in recipient) || recipient.isInMemory;
           });
           return isInMemory
             ? { status: 202, body: { ready: true } }
@@ -224,7 +225,7 @@ function eventOf({ body }: Call): v.InferOutput<typeof event> {
 function optionsOf(
   { request: { headers, signal }, query }: Call,
 ): DurableAskOptions {
-  const key = query.has("key") ? headers.get("idempotency-key") : null;
+  const key = headers.get("idempotency-key");
   const ids = key === null ? undefined : idInHeader(key);
   if (ids?.id === "") throw new Problem(422, "The Idempotency-Key is empty");
   const limit = query.get(timeout.name);
@@ -271,6 +272,7 @@ const statuses: Partial<Record<ActorErrorCode, number>> = {
   noproc: 404,
   ambiguous: 409,
   unhandled: 409,
+  reused: 422,
   unanswered: 500,
   timeout: 504,
 };

@@ -9,7 +9,9 @@ import { reply } from "rookery";
 import * as x from "xstate";
 import { add, room, SavingNodes } from "./nodes.ts";
 
-const bug = (): never => assert.fail("as ordered");
+const bug = (): never => {
+  throw new Error("as ordered");
+};
 const keepReply = x.assign({ kept: ({ event }: any) => event.reply });
 
 /** A room with further parts. */
