@@ -1,6 +1,6 @@
 import { PostgresStore } from "rookery/durable";
 import { Cluster, storedKinds } from "../postpone/cluster.ts";
-import { PostgresDatabase } from "../postpone/database.ts";
+import { Database } from "../postpone/database.ts";
 import { needs } from "../support/needs.ts";
 import { PostgresServer } from "../support/postgres.ts";
 import { isFullRun } from "../support/sim_scenario.ts";
@@ -18,7 +18,7 @@ Deno.test({
         const url = await server.newSchema();
         await using store = new PostgresStore(url);
         await store.open();
-        await using database = new PostgresDatabase(url);
+        await using database = new Database(url);
         await using cluster = new Cluster(kind, { database });
         await run(cluster, store);
       });

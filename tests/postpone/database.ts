@@ -1,5 +1,5 @@
 /**
- * A real PostgreSQL for simulated nodes. Its calls take no simulated time, so leases and timeouts work as with a store in
+ * A real database for simulated nodes. Its calls take no simulated time, so leases and timeouts work as with a store in
  * memory.
  *
  * @module
@@ -9,13 +9,16 @@ import { ON_SIMULATED_TIME } from "../../src/durable/store/simulated_time.ts";
 import { intercepted } from "../support/store_link.ts";
 import type { RealDatabase } from "./cluster.ts";
 
-export class PostgresDatabase implements RealDatabase, AsyncDisposable {
-  readonly #url: string;
+export class Database implements RealDatabase, AsyncDisposable {
+  readonly #open: () => DurableStore;
   readonly #stores: DurableStore[] = [];
   readonly #calls = new Set<Promise<unknown>>();
 
-  constructor(url: string) {
-    this.#url = url;
+  /** Takes the URL of a PostgreSQL, or a function that opens another store. */
+  constructor(source: string | (() => DurableStore)) {
+    this.#open = typeof source === "string"
+      ? () => new PostgresStore(source)
+      : source;
   }
 
   get isBusy(): boolean {
@@ -23,7 +26,7 @@ export class PostgresDatabase implements RealDatabase, AsyncDisposable {
   }
 
   connect(): DurableStore {
-    const store = new PostgresStore(this.#url);
+    const store = this.#open();
     this.#stores.push(store);
     return intercepted(store, (call) => this.#track(call()), {
       [ON_SIMULATED_TIME]: true,

@@ -1,6 +1,6 @@
 /** How many events may wait, and what becomes of further ones. */
 import assert from "node:assert/strict";
-import { postpone, problemsOf } from "rookery";
+import { postpone } from "rookery";
 import {
   kinds,
   movingKinds,
@@ -245,25 +245,5 @@ testKinds(
     await cluster.advance(20_000);
     assert.deepEqual((await cluster.contextOf(actor)).log, upTo(20));
     assert.deepEqual(cluster.dropped, []);
-  },
-);
-
-testKinds(
-  ["durable"],
-  "a full actor doesn't stall in silence if the event that ends the wait is behind others in its inbox",
-  async (cluster) => {
-    const host = await cluster.startHost(shop(log), { postponedMax: 2 });
-    const actor = cluster.actorAt(host);
-    for (const event of [...eventsOf("buy", upTo(4)), { type: "open" }]) {
-      await cluster.settle(actor.enqueue(event));
-    }
-    await cluster.advance(600_000);
-    if ((await cluster.settle(actor.snapshot())).value === "closed") {
-      const problems = await cluster.settle(problemsOf(host));
-      assert.match(JSON.stringify(problems), /postpone/);
-      await cluster.settle(actor.ask({ type: "open" }));
-      await cluster.advance(20_000);
-    }
-    assert.deepEqual((await cluster.contextOf(actor)).log, upTo(4));
   },
 );

@@ -4,7 +4,7 @@ import { needs } from "../support/needs.ts";
 import { PostgresServer } from "../support/postgres.ts";
 import { inFullRun, seedsOf } from "../support/sim_scenario.ts";
 import { storedKinds } from "./cluster.ts";
-import { PostgresDatabase } from "./database.ts";
+import { Database } from "./database.ts";
 import { playRounds } from "./trial/rounds.ts";
 import { playStorm } from "./trial/storm.ts";
 
@@ -15,9 +15,9 @@ for (const kind of storedKinds) {
   Deno.test({ ...options, ignore }, async () => {
     await using server = await PostgresServer.start();
     await forEachSeed(seedsOf(name, { count: 4 }), async (seed) => {
-      await using first = new PostgresDatabase(await server.newSchema());
+      await using first = new Database(await server.newSchema());
       await playRounds(seed, kind, first);
-      await using second = new PostgresDatabase(await server.newSchema());
+      await using second = new Database(await server.newSchema());
       await playStorm(seed, kind, { database: second });
     });
   });

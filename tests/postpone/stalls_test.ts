@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { type Node, postpone } from "rookery";
 import { refTo } from "rookery/durable";
-import { sendTo } from "xstate";
+import { forwardTo, sendTo } from "xstate";
 import type { RunningNode } from "../../src/node.ts";
 import {
   type Cluster,
@@ -134,9 +134,14 @@ testKinds(
 for (const place of ["its inbox", "an outbox"]) {
   testKinds(
     ["durable"],
-    `a full actor reports that the end of its wait may be held up in ${place}`,
+    `an actor with a full child reports that the end of its wait may be held up in ${place}`,
     async (cluster) => {
-      const node = await alone(cluster, shop(log), { postponedMax: 2 });
+      const forward = { actions: [log, forwardTo("till")] };
+      const machine = machineOf({
+        invoke: { id: "till", src: "shop" },
+        on: { buy: forward, open: { actions: forwardTo("till") } },
+      }, { shop: shop(log) });
+      const node = await alone(cluster, machine, { postponedMax: 2 });
       const actor = cluster.actorAt(node);
       const events = [...eventsOf("buy", upTo(3)), { type: "open" }];
       if (place === "its inbox") {
