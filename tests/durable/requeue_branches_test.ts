@@ -51,7 +51,10 @@ for (const [what, [policy, sleepMs, ran]] of Object.entries(branches)) {
 for (const requeue of [true, false]) {
   Deno.test(`with requeue ${requeue}, a deadline in Promise.race ${requeue ? "starts again" : "fires"}`, async () => {
     await using shop: Shop = new Shop(({ step }) =>
-      Promise.race([step("hook", shop.work("hook")), sleep(shop, 10_000)])
+      Promise.race([
+        step("hook", shop.work("hook"), { optional: true }),
+        sleep(shop, 10_000),
+      ])
     );
     await play(shop, { requeue });
     const [counted] = await shop.store.counts("ship");

@@ -108,7 +108,10 @@ Deno.test("a function that returns waits for the named step too", async () => {
   await using shop: Shop = new Shop(async ({ step }) => {
     const audit = async () =>
       shop.ran.push(await shop.work("audit", isMended ? 5_000 : 1)() + " done");
-    await Promise.any([step("audit", audit), step("pay", shop.work("pay"))]);
+    await Promise.any([
+      step("audit", audit, { optional: true }),
+      step("pay", shop.work("pay")),
+    ]);
     await step("mail", shop.work("mail"));
     assert.ok(isMended);
   });

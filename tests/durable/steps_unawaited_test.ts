@@ -1,114 +1,158 @@
 /**
- * The warning for a function that returns without awaiting its steps.
+ * The rule: a function that returns before the outcome of a step, or without having looked at a failed one, parks its actor,
+ * unless that step is optional. `onError` doesn't get that error. After a fix, a retry repeats no finished step.
  *
  * @module
  */
 import assert from "node:assert/strict";
-import { fromSteps } from "rookery/durable";
+import { fromSteps, type RunStep } from "rookery/durable";
+import { SeededRandom } from "rookery/sim";
+import { createActor, createMachine, toPromise } from "xstate";
+import { troublesOf } from "../handlers/cases.ts";
+import { kinds, testKinds } from "../postpone/cluster.ts";
+import { scenario } from "../support/sim_scenario.ts";
 import { Shop } from "./steps_shop.ts";
 
-/** Pays, and then starts two branches with `forEach`. */
-function carelessShop(): Shop {
-  const shop: Shop = new Shop(async ({ step }) => {
-    await step("pay", shop.work("pay"));
-    if (shop.failing.has("function")) throw new Error("not now");
-    [1, 2].forEach(async (n) => {
-      await step(`label ${n}`, shop.work(`label ${n}`));
-      await step(`mail ${n}`, shop.work(`mail ${n}`));
-    });
-    return "shipped";
-  });
-  return shop;
+const never = () => new Promise<never>(() => {});
+
+function run(steps: (step: RunStep) => Promise<unknown>): Promise<unknown> {
+  return toPromise(createActor(fromSteps(({ step }) => steps(step))).start());
 }
 
-Deno.test("a function that starts its steps with forEach finishes without them, and the node warns", async () => {
-  await using shop = carelessShop();
-  const ship = await shop.create(await shop.open(), "ship", 500);
-  assert.equal(await shop.sim.settle(ship.result()), "shipped");
-  assert(!shop.ran.includes("mail 1"));
-  assert.equal(shop.reported("store_warning").length, 1);
-  assert.match(
-    shop.reported("store_warning").join(),
-    /The step .*label 1.* of .* is cut off.*Await each step/,
-  );
-});
+scenario(
+  "a function is parked just if it leaves a step behind, and a retry finishes it",
+  async (seed) => {
+    const random = new SeededRandom(seed);
+    const pick = <Item>(...items: Item[]): Item =>
+      items[Math.floor(random.next() * items.length)]!;
+    // The function returns after 500 ms.
+    const beside = ["a", "b", "c"].map((name) => ({
+      name,
+      ms: pick(10, 10, 300, 5_000),
+      fails: pick(false, false, true),
+      isCaught: pick(true, false),
+      optional: pick(false, false, true),
+    }));
+    let isFixed = false;
+    await using shop: Shop = new Shop(async ({ step }) => {
+      await step("pay", shop.work("pay"));
+      const all = beside.map(({ name, ms, isCaught, optional }) => {
+        const policy = { attempts: 1, optional };
+        const result = step(name, shop.work(name, ms), policy);
+        return isCaught ? result.catch(() => {}) : result;
+      });
+      await step("ship", shop.work("ship", 500));
+      if (isFixed) await Promise.allSettled(all);
+    });
+    for (const { name, fails } of beside) if (fails) shop.failing.add(name);
+    const type = pick("ship", "order"), first = await shop.open();
+    await shop.create(first, type, 1_000);
+    const missed = beside.filter(({ ms, fails, isCaught, optional }) =>
+      !optional && (ms > 500 || fails && !isCaught)
+    );
+    const [counted] = await shop.store.counts(type);
+    assert.equal(counted!.status === "parked", missed.length > 0);
+    if (missed.length === 0) return;
 
-Deno.test("unawaited steps get one warning for each type, however many actors it has", async () => {
-  await using shop = carelessShop();
-  const node = await shop.open();
-  for (const type of ["ship", "order"]) {
-    for (let n = 0; n < 10; n++) {
-      await shop.sim.settle(node.actor(type, `${n}`).create());
-    }
-  }
-  await shop.sim.advanceAsync(500);
-  assert.equal(shop.ran.filter((name) => name === "pay").length, 20);
-  assert.equal(shop.reported("store_warning").length, 2);
-});
+    shop.kill(first);
+    isFixed = true;
+    const actor = (await shop.open()).actor(type, "1");
+    const names = missed.map(({ name }) => `"${name}"`).join(", ");
+    await assert.rejects(
+      shop.sim.settle(actor.result({ timeoutMs: 60_000 })),
+      {
+        code: "parked",
+        message: new RegExp(`without waiting for ${names}\\.`),
+      },
+    );
+    shop.ran.length = 0;
+    await shop.sim.settle(actor.retry({ timeoutMs: 60_000 }));
+    await shop.sim.advanceAsync(20_000);
+    assert.deepEqual(
+      shop.ran,
+      beside.filter(({ ms }) => ms > 500).map(({ name }) => name),
+    );
+    const { status, value, context } = await shop.sim.settle(actor.snapshot());
+    if (type === "ship") assert.equal(status, "done");
+    else assert.deepEqual([value, context.error], ["idle", undefined]);
+  },
+  { count: 25 },
+);
 
-Deno.test("unawaited steps that follow a replay get the warning, although they never start", async () => {
-  await using shop = carelessShop();
-  assert.equal(await shop.retried("function"), "");
-  assert.match(
-    shop.reported("store_warning").join(),
-    /label 1.* of .* is cut off/,
-  );
-});
-
-Deno.test("races of steps, branches and timers get no warning", async () => {
-  await using shop = new Shop(() => Promise.resolve());
-  const node = await shop.start();
-  const wait = (ms: number) => shop.work("wait", ms)();
-  const functions = {
-    race: fromSteps(({ step }) =>
-      Promise.race([step("cache", () => 1), step("server", () => wait(500))])
-    ),
-    any: fromSteps(({ step }) =>
-      Promise.any([
-        step("a", () => Promise.reject(new Error("down")), { attempts: 1 }),
-        step("b", () => wait(5)),
-        step("c", () => wait(500)),
-      ])
-    ),
-    timer: fromSteps(({ step }) =>
-      Promise.race([step("server", () => wait(500)), wait(0)])
-    ),
-    branches: fromSteps(({ step }) =>
-      Promise.race([1, 2].map(async (n) => {
-        await step(`find ${n}`, () => n);
-        await step(`book ${n}`, () => n);
-      }))
-    ),
-    returned: fromSteps(({ step }) => step("only", () => 1)),
-    late: fromSteps(async ({ step }) => {
-      const slow = step("slow", () => wait(50));
-      return [await step("quick", () => 1), await slow];
-    }),
-  };
-  for (const [type, logic] of Object.entries(functions)) {
-    node.host(type, logic as typeof shop.logic);
-    await shop.sim.settle((await shop.create(node, type)).result());
-  }
-  await shop.sim.advanceAsync(5_000);
-  assert.deepEqual(shop.reported("store_warning"), []);
-});
-
-Deno.test("a race that is replayed gets no warning", async () => {
+Deno.test("a retry without a fix parks the function again", async () => {
   await using shop: Shop = new Shop(async ({ step }) => {
-    await Promise.race([
-      step("cache", () => 1),
-      step("server", shop.work("server", 60_000)),
-    ]);
-    if (shop.failing.has("function")) throw new Error("not now");
+    [1, 2].forEach(async (n) => {
+      await step(`label ${n}`, shop.work(`label ${n}`));
+      await step(`mail ${n}`, shop.work(`mail ${n}`, 500));
+    });
+    await step("count", shop.work("count", 50));
   });
-  shop.failing.add("function");
-  const ship = await shop.create(
-    await shop.open({ attempts: 1 }),
-    "ship",
-    40_000,
+  await shop.retried();
+  assert.equal((await shop.store.counts("ship"))[0]!.status, "parked");
+});
+
+testKinds(
+  kinds,
+  "onError doesn't refund an order whose function has left a step behind",
+  async (cluster) => {
+    let refunds = 0;
+    const src = fromSteps(({ step }) =>
+      Promise.race([step("near", () => {}), step("far", never)])
+    );
+    const onError = { target: "open", actions: () => refunds++ };
+    const { actor } = await cluster.run(createMachine({
+      initial: "open",
+      states: {
+        open: { on: { pay: "shipping" } },
+        shipping: { invoke: { src: "src", onDone: "open", onError } },
+      },
+    }, { actors: { src } }));
+    actor.send({ type: "pay" });
+    await cluster.advance(1_000);
+    assert.equal(refunds, 0);
+    assert.match(troublesOf(cluster).join(), /without waiting for \\"far/);
+  },
+);
+
+Deno.test("under createActor, a forgotten step fails its function, and gives its error as the cause", async () => {
+  const cause = new Error("No mail server");
+  await assert.rejects(
+    run(async (step) => {
+      step("mail", () => Promise.reject(cause));
+      await step("pay", () => {});
+      await step("ship", () => {});
+    }),
+    { name: "TypeError", message: /without waiting for "mail"/, cause },
   );
-  shop.failing.clear();
-  await shop.sim.settle(ship.retry());
-  await shop.sim.settle(ship.result());
-  assert.deepEqual(shop.reported("store_warning"), []);
+});
+
+Deno.test("each way of waiting for a failed step counts", async () => {
+  const ways: ((result: Promise<never>) => Promise<unknown>)[] = [
+    async (result) => void await result,
+    (result) => result.finally(() => {}),
+    (result) => Promise.all([result]),
+    (result) => Promise.allSettled([result]),
+    (result) => Promise.any([result]),
+  ];
+  for (const wait of ways) {
+    await run((step) =>
+      wait(step("a", () => Promise.reject(new Error()))).catch(() => {})
+    );
+  }
+});
+
+Deno.test("a finished step wins a race against a later value, as any promise does", async () => {
+  const winner = await run(async (step) => {
+    const result = step("a", () => "finished");
+    await result;
+    return await Promise.race([result, "pending"]);
+  });
+  assert.equal(winner, "finished");
+});
+
+Deno.test("optional must be a boolean", async () => {
+  await assert.rejects(
+    run((step) => step("a", () => {}, { optional: "yes" as never })),
+    /invalid options: optional/,
+  );
 });

@@ -118,7 +118,8 @@ export class ObservedRun {
       name,
       ({ signal, attempt }) =>
         this.#attempt(name, step, attempt, signal, started),
-      step.policy,
+      // Any step may be in a branch that loses a race, or whose sibling fails.
+      { ...step.policy, optional: true },
     );
     result.then((text) => {
       this.#running--;

@@ -1,0 +1,196 @@
+/**
+ * Accepted work is kept or refused, never discarded. Each case runs in memory, on SQLite and on PostgreSQL.
+ *
+ * @module
+ */
+import assert from "node:assert/strict";
+import { fromSteps, refTo, type RunStep } from "rookery/durable";
+import { assign, createMachine, sendTo } from "xstate";
+import { storeAt } from "../compat/databases.ts";
+import { alone, type Case, keptIn } from "../handlers/cases.ts";
+import { Cluster, type Kind, name } from "../postpone/cluster.ts";
+import { PostgresDatabase, SqliteDatabase } from "../postpone/database.ts";
+import { needs } from "../support/needs.ts";
+import { PostgresServer } from "../support/postgres.ts";
+
+const cases: [Kind, sentence: string, Case["run"]][] = [];
+
+function test(...given: typeof cases[number]): void {
+  cases.push(given);
+}
+
+test(
+  "durable",
+  "an old host keeps the events of a new type, from enqueue and from sendTo",
+  async (cluster, store) => {
+    const { actor } = await alone(cluster, createMachine({ on: { book: {} } }));
+    const shop = await cluster.start({ topologies: {} });
+    const refund = sendTo(refTo(name, "1"), { type: "refund" });
+    shop.host("order", createMachine({ on: { return: { actions: refund } } }));
+    await cluster.settle(shop.actor("order", "1").ask({ type: "return" }));
+    await cluster.settle(actor.enqueue({ type: "refund" }));
+    await cluster.advance(5_000);
+    assert.equal(await keptIn(store), 2);
+    assert.ok(cluster.dropped.includes("unhandled"));
+  },
+);
+
+const broken = assign(() => assert.fail("a bug"));
+
+const order = createMachine({
+  on: { rename: { actions: broken } },
+  initial: "open",
+  states: {
+    open: {
+      on: {
+        pay: { target: "paid", actions: broken },
+        cancel: "cancelled",
+        reading: { guard: ({ event }) => event.data.isHot, target: "paid" },
+      },
+    },
+    paid: { on: { ship: "open" } },
+    cancelled: { on: { reopen: "open" } },
+  },
+});
+
+for (
+  const [sentence, types, kept] of [
+    ["the event behind a refused one is kept", "pay ship", 2],
+    ["a duplicate isn't kept", "cancel cancel", 0],
+    ["an unrelated refusal keeps no duplicate", "rename cancel cancel", 1],
+    ["an event that a guard turns down isn't kept", "reading cool cool", 1],
+  ] as const
+) {
+  test("durable", sentence, async (cluster, store) => {
+    const { actor } = await alone(cluster, order);
+    for (const type of types.split(" ")) {
+      const event = type === "cool" ? { type: "reading", data: {} } : { type };
+      await cluster.settle(actor.enqueue(event));
+    }
+    await cluster.advance(2_000);
+    assert.equal(await keptIn(store), kept);
+  });
+}
+
+test(
+  "durable",
+  "an event before create is kept under requireCreate",
+  async (cluster, store) => {
+    const { actor } = await alone(cluster, order, { requireCreate: true });
+    await cluster.settle(actor.enqueue({ type: "cancel" }));
+    await cluster.advance(2_000);
+    assert.equal(await keptIn(store), 1);
+  },
+);
+
+test(
+  "durable",
+  "a workflow that forgets its branches is parked, and sends its mails after the fix",
+  async (cluster) => {
+    const ran: string[] = [];
+    const invoices = (isFixed: boolean) =>
+      fromSteps(async ({ step }) => {
+        const bill = async (name: string) => {
+          await step(`render ${name}`, () => cluster.sleep(500));
+          await step(`mail ${name}`, () => ran.push(name));
+        };
+        const bills = ["ann", "bob"].map(bill);
+        await step("mark", () => ran.push("mark"));
+        if (isFixed) await Promise.all(bills);
+      });
+    const { node } = await alone(cluster, invoices(false));
+    await cluster.settle(node.actor(name, "1").create());
+    await assert.rejects(cluster.settle(node.actor(name, "1").result()), {
+      code: "parked",
+      message: /without waiting for "render ann", "render bob"/,
+    });
+    await cluster.stop(node);
+    const fixed = (await alone(cluster, invoices(true))).node.actor(name, "1");
+    await cluster.settle(fixed.retry());
+    await cluster.settle(fixed.result());
+    assert.deepEqual(ran.sort(), ["ann", "bob", "mark"]);
+  },
+);
+
+type Wait = (name: string, ms: number) => Promise<unknown>;
+
+const down = () => Promise.reject(new Error("down"));
+
+const races: Record<string, (wait: Wait, step: RunStep) => Promise<unknown>> = {
+  "Promise.race": (wait) => Promise.race([wait("near", 50), wait("far", 5e3)]),
+  "Promise.any": (wait) => Promise.any([wait("near", 50), wait("far", 5e3)]),
+  "a caught Promise.all": (wait, step) =>
+    Promise.all([step("mail", down), wait("text", 5e3)]).catch(() => {}),
+};
+
+for (const [what, race] of Object.entries(races)) {
+  test(
+    "durable",
+    `an order with ${what} is never refunded, and is shipped once after optional`,
+    async (cluster) => {
+      let parcels = 0;
+      const machine = (optional: boolean) => {
+        const src = fromSteps(async ({ step }) => {
+          const wait: Wait = (name, ms) =>
+            step(name, () => cluster.sleep(ms), { optional });
+          await race(wait, step);
+          await step("ship", () => parcels++);
+        });
+        const invoke = { src: "src", onDone: "shipped", onError: "refunded" };
+        return createMachine({
+          initial: "shipping",
+          states: { shipping: { invoke }, shipped: {}, refunded: {} },
+        }, { actors: { src } });
+      };
+      const { node } = await alone(cluster, machine(false));
+      await cluster.settle(node.actor(name, "1").create());
+      await assert.rejects(cluster.settle(node.actor(name, "1").result()), {
+        code: "parked",
+      });
+      await cluster.stop(node);
+      const fixed = await alone(cluster, machine(true));
+      await cluster.settle(fixed.node.actor(name, "1").retry());
+      await cluster.advance(1_000);
+      const { value } = await cluster.settle(fixed.actor.snapshot());
+      assert.deepEqual([value, parcels], ["shipped", 1]);
+    },
+  );
+}
+
+for (const [kind, sentence, run] of cases) {
+  Deno.test(`${sentence}, in memory`, async () => {
+    await using cluster = new Cluster(kind);
+    await run(cluster, cluster.store);
+  });
+}
+
+async function runAll(
+  t: Deno.TestContext,
+  Database: typeof PostgresDatabase | typeof SqliteDatabase,
+  newPlace: () => Promise<string>,
+): Promise<void> {
+  for (const [kind, sentence, run] of cases) {
+    await t.step(sentence, async () => {
+      const place = await newPlace();
+      await using store = storeAt(place);
+      await store.open();
+      await using database = new Database(place);
+      await using cluster = new Cluster(kind, { database });
+      await run(cluster, store);
+    });
+  }
+}
+
+Deno.test("on SQLite", async (t) => {
+  await using stack = new AsyncDisposableStack();
+  const folder = await Deno.makeTempDir();
+  stack.defer(() => Deno.remove(folder, { recursive: true }));
+  let count = 0;
+  const newPlace = () => Promise.resolve(`${folder}/${count++}.db`);
+  await runAll(t, SqliteDatabase, newPlace);
+});
+
+Deno.test("on PostgreSQL", { ignore: needs("postgres") }, async (t) => {
+  await using server = await PostgresServer.start();
+  await runAll(t, PostgresDatabase, () => server.newSchema());
+});
