@@ -92,14 +92,19 @@ async function enqueueToAll(fleet: Fleet, { node }: FleetNode): Promise<void> {
   assert.equal(await fleet.time(Promise.all(calls)), 0);
 }
 
-Deno.test("enqueued events wait for a host on their store, although the old host on another is still connected", async () => {
+Deno.test("enqueue rejects while the only host uses another store, and works once one has this store", async () => {
   const fleet = new Fleet(true), web = await fleet.start({ hosts: false });
   const old = await fleet.start({ durable: { store: new MemoryStore() } });
   await addToAll(fleet, web);
+  await assert.rejects(
+    fleet.sim.settle(web.node.actor("counter", "1").enqueue({ type: "add" })),
+    { name: "TypeError", message: /hosts of counter use another store/ },
+  );
+  assert.deepEqual(await fleet.store.readInboxes(["counter/1"], 1), [[]]);
+  await fleet.start();
   await fleet.pass(2_000);
   await enqueueToAll(fleet, web);
   await fleet.sim.settle(old.node.stop());
-  await fleet.start();
   await fleet.pass(6_000);
   assert.deepEqual(await addToAll(fleet, web), Array(20).fill(2));
 });
