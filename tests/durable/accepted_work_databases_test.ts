@@ -8,8 +8,13 @@ import { fromSteps, refTo, type RunStep } from "rookery/durable";
 import { assign, createMachine, sendTo } from "xstate";
 import { storeAt } from "../compat/databases.ts";
 import { alone, type Case, keptIn } from "../handlers/cases.ts";
-import { Cluster, type Kind, name } from "../postpone/cluster.ts";
-import { PostgresDatabase, SqliteDatabase } from "../postpone/database.ts";
+import {
+  Cluster,
+  type Kind,
+  name,
+  type RealDatabase,
+} from "../postpone/cluster.ts";
+import { PostgresDatabase } from "../postpone/database.ts";
 import { needs } from "../support/needs.ts";
 import { PostgresServer } from "../support/postgres.ts";
 
@@ -164,9 +169,20 @@ for (const [kind, sentence, run] of cases) {
   });
 }
 
+function databaseAt(place: string): RealDatabase & AsyncDisposable {
+  if (place.startsWith("postgres:")) return new PostgresDatabase(place);
+  // SQLite answers without the event loop, so the simulated clock needn't wait for it.
+  const stores = new AsyncDisposableStack();
+  return {
+    connect: () => stores.use(storeAt(place)),
+    isBusy: false,
+    idle: () => Promise.resolve(),
+    [Symbol.asyncDispose]: () => stores.disposeAsync(),
+  };
+}
+
 async function runAll(
   t: Deno.TestContext,
-  Database: typeof PostgresDatabase | typeof SqliteDatabase,
   newPlace: () => Promise<string>,
 ): Promise<void> {
   for (const [kind, sentence, run] of cases) {
@@ -174,7 +190,7 @@ async function runAll(
       const place = await newPlace();
       await using store = storeAt(place);
       await store.open();
-      await using database = new Database(place);
+      await using database = databaseAt(place);
       await using cluster = new Cluster(kind, { database });
       await run(cluster, store);
     });
@@ -187,10 +203,10 @@ Deno.test("on SQLite", async (t) => {
   stack.defer(() => Deno.remove(folder, { recursive: true }));
   let count = 0;
   const newPlace = () => Promise.resolve(`${folder}/${count++}.db`);
-  await runAll(t, SqliteDatabase, newPlace);
+  await runAll(t, newPlace);
 });
 
 Deno.test("on PostgreSQL", { ignore: needs("postgres") }, async (t) => {
   await using server = await PostgresServer.start();
-  await runAll(t, PostgresDatabase, () => server.newSchema());
+  await runAll(t, () => server.newSchema());
 });
