@@ -4,7 +4,7 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { fromSteps, refTo, type RunStep } from "rookery/durable";
+import { fromSteps, MemoryStore, refTo, type RunStep } from "rookery/durable";
 import { assign, createMachine, sendTo } from "xstate";
 import { storeAt } from "../compat/databases.ts";
 import { alone, type Case, keptIn } from "../handlers/cases.ts";
@@ -161,6 +161,31 @@ for (const [what, race] of Object.entries(races)) {
     },
   );
 }
+
+test(
+  "durable",
+  "enqueue rejects if the only host of its type has another store",
+  async (cluster) => {
+    const shop = await cluster.start();
+    const books = await cluster.start({
+      durable: { store: new MemoryStore() },
+    });
+    cluster.host(books, createMachine({ on: { book: {} } }));
+    await cluster.meet();
+    const refused = { name: "TypeError", message: /desk use another store/ };
+    const ledger = shop.actor(name, "1");
+    await assert.rejects(
+      cluster.settle(ledger.enqueue({ type: "book" })),
+      refused,
+    );
+    const transaction = () => assert.fail("a statement");
+    await assert.rejects(
+      cluster.settle(ledger.create(undefined, { transaction })),
+      refused,
+    );
+    await cluster.settle(shop.actor("unknown", "1").enqueue({ type: "book" }));
+  },
+);
 
 for (const [kind, sentence, run] of cases) {
   Deno.test(`${sentence}, in memory`, async () => {
