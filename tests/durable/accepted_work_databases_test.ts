@@ -187,6 +187,35 @@ test(
   },
 );
 
+for (const [wakesLoops, expected] of [[undefined, 4], [false, 1]] as const) {
+  test(
+    "saved",
+    `with wakesLoops ${wakesLoops}, an idle actor sends ${expected} of 4 reminders`,
+    async (cluster) => {
+      let reminders = 0;
+      const remind = {
+        target: "open",
+        reenter: true,
+        actions: () => reminders++,
+      };
+      const { actor } = await alone(
+        cluster,
+        createMachine({
+          initial: "new",
+          states: {
+            new: { on: { assign: "open" } },
+            open: { after: { 4_000: remind } },
+          },
+        }),
+        { store: { everyMs: 100, wakesLoops }, idleMs: 500 },
+      );
+      await cluster.settle(actor.ask({ type: "assign" }));
+      await cluster.advance(18_000);
+      assert.equal(reminders, expected);
+    },
+  );
+}
+
 for (const [kind, sentence, run] of cases) {
   Deno.test(`${sentence}, in memory`, async () => {
     await using cluster = new Cluster(kind);

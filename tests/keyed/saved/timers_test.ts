@@ -48,13 +48,7 @@ Deno.test("after a restart, an overdue timer fires before the first call, and al
   assert.equal(sold, 2);
 });
 
-for (
-  const [wakesLoops, beats, warnings] of [[undefined, 1, 1], [false, 1, 0], [
-    true,
-    5,
-    0,
-  ]]
-) {
+for (const [wakesLoops, beats] of [[undefined, 5], [false, 1], [true, 5]]) {
   Deno.test(`with wakesLoops ${wakesLoops}, the loop of an idle key runs ${beats} of 5 times`, async () => {
     await using all = new SavingNodes();
     let count = 0;
@@ -67,10 +61,7 @@ for (
     const node = await all.saving(machine, { store, idleMs: 500 });
     await all.ask(node, "1", bid);
     await all.pass(16_500);
-    const warned = all.seen("state_warning").filter(({ message }) =>
-      /wakesLoops/.test(message)
-    );
-    assert.deepEqual([count, warned.length], [beats, warnings]);
+    assert.deepEqual([count, all.seen("state_warning")], [beats, []]);
   });
 }
 
@@ -87,7 +78,8 @@ Deno.test("a loop through a promise sleeps too", async () => {
     },
     on: { bid: { actions: () => {} } },
   });
-  await all.ask(await all.saving(machine, { idleMs: 500 }), "1", bid);
+  const store = { everyMs: 1_000, wakesLoops: false };
+  await all.ask(await all.saving(machine, { store, idleMs: 500 }), "1", bid);
   await all.pass(30_000);
   assert.equal(polls, 1);
 });

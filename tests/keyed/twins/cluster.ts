@@ -146,11 +146,14 @@ export class Cluster {
       migrate: migrationTo(version),
     });
     const random = randomMachine(this.#seed, `${version}`, outside);
-    node.host("m", random, kind(idleMs && { wakesLoops: true }));
+    node.host("m", random, kind());
     if (!isSaved) return;
-    // Without `wakesLoops`, a loop must go to sleep.
+    // With `wakesLoops: false`, a loop must go to sleep.
     const loop = loopMachine(this.#beatMs, () => this.beatAtMs = this.now);
-    node.host("room", loop, { ...kind(), idleMs: IDLE_MS });
+    node.host("room", loop, {
+      ...kind({ wakesLoops: false }),
+      idleMs: IDLE_MS,
+    });
   }
 
   #outsideOf(host: Host): Outside {
