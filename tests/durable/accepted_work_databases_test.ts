@@ -4,7 +4,14 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { fromSteps, MemoryStore, refTo, type RunStep } from "rookery/durable";
+import {
+  append,
+  fromSteps,
+  logOf,
+  MemoryStore,
+  refTo,
+  type RunStep,
+} from "rookery/durable";
 import { assign, createMachine, sendTo } from "xstate";
 import { storeAt } from "../compat/databases.ts";
 import { alone, type Case, keptIn } from "../handlers/cases.ts";
@@ -214,6 +221,26 @@ for (const [wakesLoops, expected] of [[undefined, 4], [false, 1]] as const) {
       assert.equal(reminders, expected);
     },
   );
+}
+
+for (const kind of ["saved", "keyed"] as const) {
+  test(kind, `a ${kind} actor refuses append and logOf`, async (cluster) => {
+    const { actor } = await alone(
+      cluster,
+      createMachine({
+        on: {
+          say: { actions: append("messages", "hello") },
+          read: { actions: ({ self }) => void logOf(self, "messages") },
+        },
+      }),
+    );
+    for (const type of ["say", "read"]) {
+      await assert.rejects(
+        cluster.settle(actor.ask({ type })),
+        /Cannot use a log.*Remove the option store/,
+      );
+    }
+  });
 }
 
 for (const [kind, sentence, run] of cases) {

@@ -1,6 +1,6 @@
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
-import { append, fromSteps, MemoryStore } from "rookery/durable";
+import { fromSteps, MemoryStore } from "rookery/durable";
 import { assign, createMachine, setup } from "xstate";
 import { Warnings } from "../../src/keyed/warnings.ts";
 import { add, keysUpTo, Nodes, room } from "./rooms.ts";
@@ -54,10 +54,6 @@ const problems: Record<
   "a child without a name": [
     createMachine({ context: ({ spawn }) => ({ child: spawn(room) }), on }),
     /can't move.*Add it to setup/,
-  ],
-  "a log": [
-    createMachine({ on: { add: { actions: append("lines", () => "hello") } } }),
-    /logs are empty after a move\. Remove the option store/,
   ],
   "fromSteps in a grandchild": [
     setup({
@@ -124,7 +120,7 @@ Deno.test("different errors are reported up to a limit, which hides no use of a 
   for (const n of keysUpTo(101)) {
     warnings.unsendable(n, new Error(`context.${"x".repeat(Number(n))}: no`));
   }
-  warnings.uses("last", "logs");
+  warnings.uses("last", "steps");
   assert.deepEqual(actors, [...keysUpTo(100), "last"]);
 });
 
