@@ -13,6 +13,7 @@ import {
   type RunStep,
 } from "rookery/durable";
 import { assign, createMachine, sendTo } from "xstate";
+import { ON_SIMULATED_TIME } from "../../src/durable/store/simulated_time.ts";
 import { storeAt } from "../compat/databases.ts";
 import { alone, type Case, keptIn } from "../handlers/cases.ts";
 import {
@@ -21,9 +22,9 @@ import {
   name,
   type RealDatabase,
 } from "../postpone/cluster.ts";
-import { PostgresDatabase } from "../postpone/database.ts";
 import { needs } from "../support/needs.ts";
 import { PostgresServer } from "../support/postgres.ts";
+import { intercepted } from "../support/store_link.ts";
 
 const cases: [Kind, sentence: string, Case["run"]][] = [];
 
@@ -251,13 +252,20 @@ for (const [kind, sentence, run] of cases) {
 }
 
 function databaseAt(place: string): RealDatabase & AsyncDisposable {
-  if (place.startsWith("postgres:")) return new PostgresDatabase(place);
-  // SQLite answers without the event loop, so the simulated clock needn't wait for it.
-  const stores = new AsyncDisposableStack();
+  const stores = new AsyncDisposableStack(), calls = new Set<unknown>();
+  const track = (call: Promise<unknown>) => {
+    calls.add(call);
+    return call.finally(() => calls.delete(call));
+  };
   return {
-    connect: () => stores.use(storeAt(place)),
-    isBusy: false,
-    idle: () => Promise.resolve(),
+    connect: () =>
+      intercepted(stores.use(storeAt(place)), (call) => track(call()), {
+        [ON_SIMULATED_TIME]: true,
+      }),
+    get isBusy() {
+      return calls.size > 0;
+    },
+    idle: async () => void await Promise.allSettled(calls),
     [Symbol.asyncDispose]: () => stores.disposeAsync(),
   };
 }
