@@ -4,6 +4,7 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { postpone } from "rookery";
 import {
   append,
   fromSteps,
@@ -243,6 +244,80 @@ for (const kind of ["saved", "keyed"] as const) {
     }
   });
 }
+
+class Link {}
+
+test(
+  "saved",
+  "after a failed save, events are rejected until one removes the value",
+  async (cluster) => {
+    const board = createMachine({
+      context: { notes: 0, link: null as Link | null },
+      on: {
+        write: {
+          actions: assign({ notes: ({ context }) => context.notes + 1 }),
+        },
+        link: { actions: assign({ link: () => new Link() }) },
+        unlink: { actions: assign({ link: null }) },
+      },
+    });
+    const { node, actor } = await alone(cluster, board);
+    const ask = (type: string) => cluster.settle(actor.ask({ type }));
+    await ask("write");
+    await ask("link");
+    await cluster.advance(1_000);
+    await assert.rejects(ask("write"), /can't be saved.*context\.link.*Link/);
+    assert.equal((await cluster.contextOf(actor)).notes, 1);
+    await ask("unlink");
+    await ask("write");
+    await cluster.stop(node);
+    const next = await alone(cluster, board);
+    assert.deepEqual(await cluster.contextOf(next.actor), {
+      notes: 2,
+      link: null,
+    });
+  },
+);
+
+test(
+  "saved",
+  "the timers of an unsavable actor go on, and its postponed events are checked too",
+  async (cluster) => {
+    let mails = 0;
+    const { actor } = await alone(
+      cluster,
+      createMachine({
+        context: { link: null as Link | null },
+        initial: "new",
+        states: {
+          new: { on: { start: "waiting" } },
+          waiting: { on: { cancel: postpone }, after: { 500: "sending" } },
+          sending: {
+            entry: [() => mails++, assign({ link: () => new Link() })],
+            on: { cancel: postpone },
+            after: { 1_000: "checking" },
+          },
+          checking: {
+            on: { cancel: "cancelled" },
+            after: {
+              1_000: { target: "sent", actions: assign({ link: null }) },
+            },
+          },
+          cancelled: {},
+          sent: {},
+        },
+      }),
+    );
+    await cluster.settle(actor.ask({ type: "start" }));
+    await assert.rejects(
+      cluster.settle(actor.ask({ type: "cancel" })),
+      /can't be saved/,
+    );
+    await cluster.advance(5_000);
+    const { value } = await cluster.settle(actor.snapshot());
+    assert.deepEqual([value, mails], ["sent", 1]);
+  },
+);
 
 for (const [kind, sentence, run] of cases) {
   Deno.test(`${sentence}, in memory`, async () => {

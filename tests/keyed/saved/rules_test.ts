@@ -202,7 +202,7 @@ Deno.test("a state that isn't data gets one warning, and is saved again once it 
       },
     },
   }));
-  for (const key of "121") await all.ask(node, key, { type: "keep" });
+  for (const key of "12") await all.ask(node, key, { type: "keep" });
   await all.pass(3_000);
   const [warning, ...more] = all.seen("state_warning");
   assert.match(warning.message, /can't be saved.*kept/s);
