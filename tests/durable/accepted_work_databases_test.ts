@@ -319,6 +319,57 @@ test(
   },
 );
 
+test(
+  "durable",
+  "a stop waits for async actions, and for those that they cause",
+  async (cluster) => {
+    const written: string[] = [];
+    const { node, actor } = await alone(
+      cluster,
+      createMachine({
+        initial: "open",
+        states: {
+          open: { on: { pay: "paid" } },
+          paid: {
+            type: "final",
+            entry: async () => {
+              await cluster.sleep(1_000);
+              written.push("audit");
+              node.actor("mailer", "1").send({ type: "mail" });
+            },
+          },
+        },
+      }),
+    );
+    const mail = () => cluster.sleep(1_000).then(() => written.push("mail"));
+    node.host("mailer", createMachine({ on: { mail: { actions: mail } } }));
+    await cluster.settle(actor.ask({ type: "pay" }));
+    const startMs = cluster.sim.clock.nowMs();
+    await cluster.stop(node);
+    assert.deepEqual(written, ["audit", "mail"]);
+    assert.ok(cluster.sim.clock.nowMs() - startMs < 3_000);
+  },
+);
+
+test(
+  "durable",
+  "an action that never ends delays a stop by drain_ms, but not the handover",
+  async (cluster) => {
+    const hang = () => new Promise(() => {});
+    const machine = createMachine({
+      on: { pay: { actions: hang }, ping: { actions: () => {} } },
+    });
+    const { node, actor } = await alone(cluster, machine);
+    await cluster.settle(actor.ask({ type: "pay" }));
+    const next = await alone(cluster, machine), { clock } = cluster.sim;
+    const startMs = clock.nowMs(), stopped = node.stop();
+    await cluster.settle(next.actor.ask({ type: "ping" }));
+    assert.ok(clock.nowMs() - startMs < 2_000);
+    await cluster.settle(stopped);
+    assert.equal(Math.round((clock.nowMs() - startMs) / 1_000), 5);
+  },
+);
+
 for (const [kind, sentence, run] of cases) {
   Deno.test(`${sentence}, in memory`, async () => {
     await using cluster = new Cluster(kind);
