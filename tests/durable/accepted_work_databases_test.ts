@@ -4,7 +4,8 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { postpone } from "rookery";
+import { setTimeout as sleep } from "node:timers/promises";
+import { postpone, startNode } from "rookery";
 import {
   append,
   fromSteps,
@@ -22,8 +23,10 @@ import {
   type Kind,
   name,
   type RealDatabase,
+  testKinds,
 } from "../postpone/cluster.ts";
 import { needs } from "../support/needs.ts";
+import { patienceMs } from "../support/netns_process.ts";
 import { PostgresServer } from "../support/postgres.ts";
 import { intercepted } from "../support/store_link.ts";
 
@@ -270,6 +273,7 @@ test(
     assert.equal((await cluster.contextOf(actor)).notes, 1);
     await ask("unlink");
     await ask("write");
+    await cluster.advance(1_000);
     await cluster.stop(node);
     const next = await alone(cluster, board);
     assert.deepEqual(await cluster.contextOf(next.actor), {
@@ -319,8 +323,9 @@ test(
   },
 );
 
-test(
-  "durable",
+// A stop gives up on a simulated clock that stands still, as it does while a database works.
+testKinds(
+  ["durable"],
   "a stop waits for async actions, and for those that they cause",
   async (cluster) => {
     const written: string[] = [];
@@ -351,8 +356,8 @@ test(
   },
 );
 
-test(
-  "durable",
+testKinds(
+  ["durable"],
   "an action that never ends delays a stop by drain_ms, but not the handover",
   async (cluster) => {
     const hang = () => new Promise(() => {});
@@ -410,6 +415,20 @@ async function runAll(
       await run(cluster, store);
     });
   }
+  await t.step("a stop waits for an async action", async () => {
+    const durable = { store: await newPlace(), lease_ms: patienceMs };
+    await using node = await startNode({
+      topologies: {},
+      drain_ms: patienceMs,
+      durable,
+    });
+    let isWritten = false;
+    const audit = () => sleep(300).then(() => isWritten = true);
+    node.host(name, createMachine({ on: { pay: { actions: audit } } }));
+    await node.actor(name, "1").ask({ type: "pay" }, { timeoutMs: patienceMs });
+    await node.stop();
+    assert.ok(isWritten);
+  });
 }
 
 Deno.test("on SQLite", async (t) => {
