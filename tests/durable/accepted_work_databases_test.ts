@@ -15,20 +15,13 @@ import {
   type RunStep,
 } from "rookery/durable";
 import { assign, createMachine, sendTo } from "xstate";
-import { ON_SIMULATED_TIME } from "../../src/durable/store/simulated_time.ts";
 import { storeAt } from "../compat/databases.ts";
 import { alone, type Case, keptIn } from "../handlers/cases.ts";
-import {
-  Cluster,
-  type Kind,
-  name,
-  type RealDatabase,
-  testKinds,
-} from "../postpone/cluster.ts";
+import { Cluster, type Kind, name, testKinds } from "../postpone/cluster.ts";
+import { Database } from "../postpone/database.ts";
 import { needs } from "../support/needs.ts";
 import { patienceMs } from "../support/netns_process.ts";
 import { PostgresServer } from "../support/postgres.ts";
-import { intercepted } from "../support/store_link.ts";
 
 const cases: [Kind, sentence: string, Case["run"]][] = [];
 
@@ -382,25 +375,6 @@ for (const [kind, sentence, run] of cases) {
   });
 }
 
-function databaseAt(place: string): RealDatabase & AsyncDisposable {
-  const stores = new AsyncDisposableStack(), calls = new Set<unknown>();
-  const track = (call: Promise<unknown>) => {
-    calls.add(call);
-    return call.finally(() => calls.delete(call));
-  };
-  return {
-    connect: () =>
-      intercepted(stores.use(storeAt(place)), (call) => track(call()), {
-        [ON_SIMULATED_TIME]: true,
-      }),
-    get isBusy() {
-      return calls.size > 0;
-    },
-    idle: async () => void await Promise.allSettled(calls),
-    [Symbol.asyncDispose]: () => stores.disposeAsync(),
-  };
-}
-
 async function runAll(
   t: Deno.TestContext,
   newPlace: () => Promise<string>,
@@ -410,7 +384,7 @@ async function runAll(
       const place = await newPlace();
       await using store = storeAt(place);
       await store.open();
-      await using database = databaseAt(place);
+      await using database = new Database(() => storeAt(place));
       await using cluster = new Cluster(kind, { database });
       await run(cluster, store);
     });
