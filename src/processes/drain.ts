@@ -3,7 +3,7 @@
  *
  * They give up their names and groups, so that callers choose other actors or wait for a successor. Messages that were
  * sent before a caller learnt of that are still on their way. So each node is asked a question: its answer arrives behind
- * them. Then the node waits until nothing runs.
+ * them. Then the node waits until nothing runs, and until other nodes have confirmed the events that it has sent by then.
  *
  * @module
  */
@@ -26,8 +26,16 @@ export function drain(
   const callers = actors.withdraw()
     ? actors.access.registry.connections.up().filter(({ hidden }) => !hidden)
     : [];
-  if (callers.length === 0 && !actors.isWorking) return undefined;
+  const { messaging } = actors.access, isSending = messaging.watchSent();
+  if (callers.length === 0 && !actors.isWorking && !isSending()) {
+    return undefined;
+  }
   let isOver = false, timer: unknown;
+  const waitWhile = async (isTrue: () => boolean): Promise<void> => {
+    while (!isOver && isTrue()) {
+      await new Promise((next) => timer = clock.setTimeout(next, CHECK_MS));
+    }
+  };
   const finish = async (): Promise<void> => {
     const released = actors.access.globalNames?.release();
     if (released) await released;
@@ -35,9 +43,8 @@ export function drain(
       callers.map(({ node }) => roundTrip(actors, node, limitMs)),
     );
     actors.handBack();
-    while (!isOver && actors.isWorking) {
-      await new Promise((next) => timer = clock.setTimeout(next, CHECK_MS));
-    }
+    await waitWhile(() => actors.isWorking);
+    await waitWhile(messaging.watchSent());
   };
   return waitUpTo(finish(), limitMs, clock).finally(() => {
     isOver = true;

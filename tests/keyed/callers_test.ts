@@ -6,7 +6,8 @@ import { MemoryStore, refTo } from "rookery/durable";
 import { t } from "rookery/erlang";
 import { Atom, Tuple } from "rookery/etf";
 import { serve } from "rookery/serve";
-import { QUEUE_MAX } from "../../src/keyed/router.ts";
+import { WINDOW } from "../../src/keyed/key_queue.ts";
+import { CALLS_MAX } from "../../src/keyed/router.ts";
 import { as, RestWorld, users } from "../http/rest_world.ts";
 import { connecting } from "../support/sim_distribution.ts";
 import { add, keysUpTo, Nodes, room } from "./rooms.ts";
@@ -141,24 +142,19 @@ Deno.test("the events of a durable machine arrive once and in order, although th
   assert.equal(outbox?.length ?? 0, 0);
 });
 
-Deno.test("a caller keeps a limited number of messages for a key, and reports the rest", async () => {
+Deno.test("a caller keeps a limited number of calls for a key, and events beyond them", async () => {
   await using all = new Nodes();
   const node = await all.start();
   node.host("room", room, { store: false });
   const actor = node.actor("room", "1");
-  const mayGoOn = keysUpTo(QUEUE_MAX + 1).map(() =>
-    actor.send({ type: "keep" })
-  );
-  assert.equal(mayGoOn.indexOf(false), QUEUE_MAX / 2 - 1);
+  const mayGoOn = keysUpTo(CALLS_MAX).map(() => actor.send({ type: "keep" }));
+  assert.equal(mayGoOn.indexOf(false), WINDOW - 1);
+  const calls = keysUpTo(CALLS_MAX).map(() => actor.ask(add));
   await assert.rejects(actor.ask(add), { code: "busy" });
-  await all.pass(2_500);
-  assert.deepEqual(all.seen("message_dropped"), [{
-    to: "room/1",
-    event: "keep",
-    reason: "busy",
-    count: 1,
-  }]);
-  assert.equal(await actor.ask(add), 1);
+  assert.equal(actor.send(add), false);
+  await all.settle(Promise.all(calls));
+  assert.deepEqual(all.seen("message_dropped"), []);
+  assert.equal(await all.settle(actor.ask(add)), CALLS_MAX + 2);
 });
 
 Deno.test("a process calls a key with a tuple, at any host", async () => {

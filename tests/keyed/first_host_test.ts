@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { assign, createMachine } from "xstate";
 import { MemoryStore, refTo } from "rookery/durable";
-import { WAITING_MAX } from "../../src/durable/caller/sender.ts";
+import { WAITING_MAX } from "../../src/protocol/messaging/backlog.ts";
 import { connecting } from "../support/sim_distribution.ts";
 import { add, Nodes, room } from "./rooms.ts";
 
@@ -131,15 +131,16 @@ Deno.test("a limited number of calls for one key wait for a host, and any number
   const aborted = actor.ask(add, { signal: stop.signal });
   for (let n = 1; n < WAITING_MAX; n++) assert.equal(actor.send(add), true);
   assert.equal(actor.send(add), false);
+  const calls = Array.from({ length: WAITING_MAX - 1 }, () => actor.snapshot());
   await assert.rejects(actor.snapshot(), { code: "busy" });
   assert.equal(node.actor("room", "2").send(add), true);
   stop.abort();
   await assert.rejects(aborted, { name: "AbortError" });
   const asked = actor.ask(add), seen = actor.waitFor(() => true);
   node.host("room", room, { store: false });
-  assert.equal(await all.settle(asked), WAITING_MAX);
-  await all.settle(seen);
-  assert.equal(all.seen("message_dropped").length, 1);
+  assert.equal(await all.settle(asked), WAITING_MAX + 1);
+  await all.settle(Promise.all([seen, ...calls]));
+  assert.deepEqual(all.seen("message_dropped"), []);
   assert.match(node.meter.text(), /type="room",outcome="aborted"\} 1$/m);
 });
 

@@ -5,7 +5,7 @@
  */
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
-import { KeyedRouter, QUEUE_MAX } from "../../src/keyed/router.ts";
+import { CALLS_MAX, KeyedRouter } from "../../src/keyed/router.ts";
 import { Route } from "../../src/keyed/routes.ts";
 import { Placement } from "../../src/protocol/keyed/placement.ts";
 import { VirtualClock } from "../../src/sim/clock.ts";
@@ -74,7 +74,7 @@ Deno.test("a late answer from before a refusal doesn't shorten the pauses", () =
 
 Deno.test("a full queue reaches a host that answers each message at once", () => {
   const { posted, takers, send, pause } = rig(true);
-  const events = keysUpTo(QUEUE_MAX);
+  const events = keysUpTo(CALLS_MAX);
   takers();
   events.forEach(send);
   takers("a");

@@ -117,6 +117,7 @@ Deno.test("messages go on waiting while their name is on the wrong node, and pat
   const add = (who: string, wanted: Wanted) =>
     room.add({
       wanted,
+      kind: "event",
       deadlineMs: 1_000,
       run: ({ node }) => outcomes.push(`${who}: ${node}`),
       fail: (code) => outcomes.push(`${who}: ${code}`),
@@ -145,7 +146,13 @@ Deno.test("a message for a group doesn't wait behind a retry that has tried ever
   });
   const wanted = { group: "jobs", tried: new Set<string>() };
   assert.equal(room.find(wanted), pid);
-  room.add({ wanted, deadlineMs: 1_000, run: () => assert.fail(), fail() {} });
+  room.add({
+    wanted,
+    kind: "call",
+    deadlineMs: 1_000,
+    run: () => assert.fail(),
+    fail() {},
+  });
   assert.equal(room.find({ group: "jobs", tried: new Set() }), pid);
   assert.equal(room.dueMs, 1_000);
 });
@@ -160,7 +167,7 @@ Deno.test("messages leave in order once their node can be tried, without a chang
       sent.push(text);
     };
     if (room.find(wanted)) run();
-    else room.add({ wanted, deadlineMs: 1_000, run, fail() {} });
+    else room.add({ wanted, kind: "event", deadlineMs: 1_000, run, fail() {} });
   }
   send("first");
   send("second");
@@ -238,8 +245,10 @@ Deno.test("an actor that moves takes something along for observers only if it ha
 Deno.test("a broadcast whose members have all ended is dropped once for each, and the next event arrives", () => {
   const { messaging, delivered, dropped } = loneNode();
   const ended = [2, 3].map((id) => new Pid("a@h", id, 0, 1));
-  const broadcast = `[0,${broadcastAddress("jobs", ended)},{"type":"all"}]`;
-  assert(messaging.received("b@h", `[${broadcast},[0,"room",{"type":"one"}]]`));
+  const broadcast = `[0,1,${broadcastAddress("jobs", ended)},{"type":"all"}]`;
+  assert(
+    messaging.received("b@h", `[${broadcast},[0,2,"room",{"type":"one"}]]`),
+  );
   assert.deepEqual(dropped, Array(2).fill("all to group jobs: noproc"));
   assert.deepEqual(delivered, [{ type: "one" }]);
 });

@@ -76,9 +76,9 @@ function failActorMessage(
   { registry, messaging, dropped }: Receiver,
 ): readonly Effect[] | undefined {
   const { complete, rest } = splitActorMessages(beginning);
-  const [, kind, id, name] =
-    /^\[([0-4]),(?:(\d+),)?(?:"([^"\\]*)",)?/.exec(rest) ?? [];
-  if (kind === undefined || kind !== "0" && id === undefined) return undefined;
+  const [, kind, id, name] = /^\[([0-4]),(\d+),(?:"([^"\\]*)",)?/.exec(rest) ??
+    [];
+  if (kind === undefined) return undefined;
   if (!messaging.received(node, complete)) return undefined;
   const isReply = kind === "3" || kind === "4";
   const what = isReply ? "reply" : "message";
@@ -90,9 +90,8 @@ function failActorMessage(
   }
   const [, type = "message"] = /^[^{]*\{"type":"([^"\\]*)"/.exec(rest) ?? [];
   dropped(name ?? registry.node, type, "invalid", text);
-  if (kind !== "0") {
-    registry.post({ type: "actor_messages", json }, node, "answer");
-  }
+  if (kind === "0") messaging.skipped(node, Number(id));
+  else registry.post({ type: "actor_messages", json }, node, "answer");
   return registry.settle();
 }
 

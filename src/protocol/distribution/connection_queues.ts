@@ -10,8 +10,14 @@ import type { Outbox } from "./effects.ts";
 import type { Urgency } from "./route.ts";
 import { needsReport, Undelivered } from "./undelivered.ts";
 
-/** Limit of messages that wait for one node. Senders get an error for further ones. */
+/** Limit of messages that wait for one node. Senders get an error for further ones. `Messaging` limits its events itself. */
 export const waitingMax = 1_024;
+
+/**
+ * A socket gets so many characters of waiting events at once. That is enough to make it busy, so it will ask for more. All
+ * of them could exceed `send_queue_bytes_max`.
+ */
+const portionChars = 16 * 1_048_576;
 
 /** Time limit for a connection, in ms. A handshake takes up to 7 s, and restarts if both nodes dial each other. */
 export const connectMsMax = 10_000;
@@ -28,6 +34,8 @@ interface Connection {
   hidden: boolean;
   isBusy: boolean;
   readonly waiting: OutgoingMessage<Term>[];
+  /** How many of those are events between actors. */
+  events: number;
   /** When to give up a requested connection. */
   deadlineMs: number;
   readonly openedAtMs?: number;
@@ -79,18 +87,21 @@ export class ConnectionQueues {
 
   /** Whether the queue of that node is full. */
   isFull(node: string): boolean {
-    return (this.#connections.get(node)?.waiting.length ?? 0) >= waitingMax;
+    const connection = this.#connections.get(node);
+    return connection !== undefined &&
+      connection.waiting.length - connection.events >= waitingMax;
   }
 
   /** Handles an opened connection: sends the waiting messages. */
   opened(node: string, handle: object, hidden: boolean): void {
-    const waiting = this.#connections.get(node)?.waiting ?? [];
+    const { waiting = [], events = 0 } = this.#connections.get(node) ?? {};
     this.#forget(node);
     const connection = {
       handle,
       hidden,
       isBusy: false,
       waiting,
+      events,
       deadlineMs: 0,
       openedAtMs: this.#nowMs(),
     };
@@ -121,14 +132,14 @@ export class ConnectionQueues {
   post(message: OutgoingMessage<Term>, node: string, urgency: Urgency): void {
     const connection = this.#connections.get(node);
     if (!connection) {
-      if (urgency !== "answer") this.#dial(node).waiting.push(message);
+      if (urgency !== "answer") enqueue(this.#dial(node), message);
       return;
     }
     const { handle, waiting } = connection;
     const waits = !handle ||
       urgency === "request" && (connection.isBusy || waiting.length > 0);
     if (!waits) this.#outbox.push({ to: "socket", socket: handle, message });
-    else if (urgency !== "answer") waiting.push(message);
+    else if (urgency !== "answer") enqueue(connection, message);
   }
 
   /** Nodes whose connection did not open in time. */
@@ -161,6 +172,7 @@ export class ConnectionQueues {
       hidden: false,
       isBusy: false,
       waiting: [],
+      events: 0,
       deadlineMs: this.#nowMs() + connectMsMax,
     };
     this.#connections.set(node, connection);
@@ -169,10 +181,29 @@ export class ConnectionQueues {
     return connection;
   }
 
-  #flush({ handle, waiting }: Connection): void {
+  #flush(connection: Connection): void {
+    const { handle, waiting } = connection;
     if (!handle) return;
-    for (const message of waiting.splice(0)) {
+    let end = 0;
+    for (let chars = 0; end < waiting.length && chars < portionChars; end++) {
+      const message = waiting[end]!;
       this.#outbox.push({ to: "socket", socket: handle, message });
+      if (!isEvent(message)) continue;
+      connection.events--;
+      chars += message.json.length;
     }
+    waiting.splice(0, end);
   }
+}
+
+function enqueue(connection: Connection, message: OutgoingMessage<Term>): void {
+  connection.waiting.push(message);
+  if (isEvent(message)) connection.events++;
+}
+
+/** `src/protocol/messaging/peer.ts` describes the messages between actors. */
+function isEvent(
+  message: OutgoingMessage<Term>,
+): message is OutgoingMessage<Term> & { readonly type: "actor_messages" } {
+  return message.type === "actor_messages" && message.json.startsWith("[0,");
 }

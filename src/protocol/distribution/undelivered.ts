@@ -47,7 +47,7 @@ export class Undelivered {
   }
 }
 
-/** Whether a loss must be reported. For calls, monitors and links, the sender gets an error instead. */
+/** Whether a loss must be reported. For calls, monitors and links, the sender gets an error instead. `Messaging` reports its own events. */
 export function needsReport(message: OutgoingMessage<Term>): boolean {
   switch (message.type) {
     case "send":
@@ -55,9 +55,6 @@ export function needsReport(message: OutgoingMessage<Term>): boolean {
     case "reg_send":
       return parseMessage(message.message).type !== "call" &&
         !isDiscovery(message.message);
-    case "actor_messages":
-      // An event, not a request: see ../messaging/peer.ts.
-      return JSON.parse(message.json)[0] === 0;
     default:
       return message.type === "exit2";
   }

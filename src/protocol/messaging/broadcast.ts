@@ -1,5 +1,5 @@
 /**
- * An event for the members of a group on one node, as one message: `[0, [id, serial, creation, group, count], event]`.
+ * An event for the members of a group on one node, as one message: `[0, n, [id, serial, creation, group, count], event]`.
  *
  * The pid is that of the youngest member that the sender knows there. Pids grow, and a node reports its members in order.
  * So the members up to that pid are those that the sender meant, however many they are.

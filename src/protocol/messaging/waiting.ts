@@ -5,13 +5,19 @@
  */
 import type { Address } from "../distribution/route.ts";
 import { pidKey } from "../distribution/numbering.ts";
+import { Backlog } from "./backlog.ts";
 import { firstDeadline } from "./deadlines.ts";
 import type { Directory } from "./directory.ts";
 import type { RequestFailure } from "./outcome.ts";
 import type { NamedActor } from "./spawn_name.ts";
 
-/** Limit of messages that wait for one actor or group. */
-export const WAITING_MAX = 1_024;
+/** Any member of a group that isn't in `tried`. The chosen one is added to it. */
+export interface AnyMember {
+  readonly group: string;
+  readonly tried: Set<string>;
+  /** How often nodes have passed this job on. */
+  readonly passes?: number;
+}
 
 /** An actor to look up. */
 export type Wanted =
@@ -19,12 +25,12 @@ export type Wanted =
   | { readonly anywhere: string; readonly isPatient?: true }
   /** By name on one node. With `isDirect`, also if the directory doesn't list it, as after it has finished. */
   | NamedActor & { readonly isDirect?: true }
-  /** Any member of a group that isn't in `tried`. The chosen one is added to it. */
-  | { readonly group: string; readonly tried: Set<string> };
+  | AnyMember;
 
 /** A waiting message. */
 export interface Waiting {
   readonly wanted: Wanted;
+  readonly kind: "event" | "call";
   readonly deadlineMs: number;
   run(address: Address): void;
   /** `nodes` is given if the name is ambiguous. */
@@ -43,6 +49,7 @@ export class WaitingRoom {
   readonly #directory: Directory;
   readonly #mayBeOn: (wanted: NamedActor) => boolean;
   readonly #queues = new Map<string, Queue>();
+  readonly #backlog: Backlog;
   #turns = 0;
   /** The name of this node, once it stops. Its running work can still call its actors, which others no longer find. */
   stoppingNode: string | undefined;
@@ -51,7 +58,9 @@ export class WaitingRoom {
   constructor(
     directory: Directory,
     mayBeOn: (wanted: NamedActor) => boolean,
+    backlog: Backlog = new Backlog(),
   ) {
+    this.#backlog = backlog;
     this.#directory = directory;
     this.#mayBeOn = mayBeOn;
   }
@@ -76,8 +85,8 @@ export class WaitingRoom {
     const key = keyOf(wanted);
     const nodes = this.#namesakes(wanted);
     if (nodes && !("isPatient" in wanted)) return item.fail("ambiguous", nodes);
+    if (!this.#backlog.add(key, item.kind)) return item.fail("busy");
     const known = this.#queues.get(key);
-    if (known && known.items.size >= WAITING_MAX) return item.fail("busy");
     if (known) return void known.items.add(item);
     const [kind, name] = "group" in wanted
       ? ["group", wanted.group] as const
@@ -97,7 +106,7 @@ export class WaitingRoom {
     const key = keyOf(item.wanted);
     const queue = this.#queues.get(key);
     if (!queue) return;
-    queue.items.delete(item);
+    this.#take(key, queue, item);
     this.#tidy(key, queue);
   }
 
@@ -107,7 +116,7 @@ export class WaitingRoom {
       const late = [...queue.items].filter(({ deadlineMs }) =>
         deadlineMs <= nowMs
       );
-      for (const item of late) queue.items.delete(item);
+      for (const item of late) this.#take(key, queue, item);
       this.#tidy(key, queue);
       for (const item of late) {
         const nodes = this.#namesakes(item.wanted);
@@ -120,7 +129,7 @@ export class WaitingRoom {
   close(): void {
     for (const [key, queue] of this.#queues) {
       const items = [...queue.items];
-      queue.items.clear();
+      for (const item of items) this.#take(key, queue, item);
       this.#tidy(key, queue);
       for (const item of items) item.fail("closed");
     }
@@ -168,7 +177,7 @@ export class WaitingRoom {
         if (!found || !("node" in found) && "isPatient" in item.wanted) {
           continue;
         }
-        queue.items.delete(item);
+        this.#take(key, queue, item);
         if ("node" in found) item.run(found);
         else item.fail("ambiguous", found);
       }
@@ -176,6 +185,10 @@ export class WaitingRoom {
       queue.isFlushing = wasFlushing;
     }
     this.#tidy(key, queue);
+  }
+
+  #take(key: string, queue: Queue, item: Waiting): void {
+    if (queue.items.delete(item)) this.#backlog.remove(key, item.kind);
   }
 
   #tidy(key: string, queue: Queue): void {

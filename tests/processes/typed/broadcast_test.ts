@@ -83,30 +83,29 @@ Deno.test("a broadcast reaches the members that its sender knew, also on a node 
   assert.equal(b.group("room").broadcast({ type: "say" }), true);
 });
 
-/** Broadcasts in one go until some are dropped. Returns how many came before the first pause, and before the first loss. */
-function flood(node: Node): [number, number] {
+/** Broadcasts in one go. Returns how many came before the first pause. */
+function flood(node: Node): number {
   const event = { type: "say", text: "x".repeat(20_000) };
   let free = 0;
   while (free < 5_000 && node.group("room").broadcast(event)) free++;
-  let sent = free + 1;
-  assert.throws(() => {
-    for (; sent < 5_000; sent++) {
-      node.group("room").broadcast(event, { mandatory });
-    }
-  }, { code: "busy" });
-  assert.equal(node.group("room").broadcast(event), false);
-  return [free, sent];
+  return free;
 }
 
-Deno.test("the simulation asks for a pause and drops broadcasts where real sockets do", async () => {
+Deno.test("the simulation asks for a pause where real sockets do, and drops broadcasts beyond the group's share", async () => {
   await using nodes = await pair();
   members(nodes.a, numbered(2));
   await nodes.pass(100);
+  nodes.cluster.sim.network.partition([["10.0.0.1"]]);
   const simulated = flood(nodes.b);
-  assert.deepEqual(simulated, [209, 210 + 1_024]);
+  assert.equal(simulated, 209);
+  const room = nodes.b.group("room"), event = { type: "say", text: "" };
+  for (let n = 0; n < 65_536; n++) room.broadcast(event, { mandatory });
+  assert.throws(() => room.broadcast(event, { mandatory }), { code: "busy" });
+  assert.equal(room.broadcast(event), false);
   await nodes.pass(5_000);
   assert.equal(
     eventsOf(nodes.cluster.members[1], "message_dropped")
+      .filter(({ reason }) => reason === "busy")
       .reduce((sum, { count }) => sum + count, 0),
     4,
   );

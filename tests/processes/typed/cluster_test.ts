@@ -305,7 +305,7 @@ Deno.test("a request that the machine ignores in its state is an error", async (
   );
 });
 
-Deno.test("a sender learns that it should wait, and events beyond 1,024 are reported", async () => {
+Deno.test("a sender learns that it should wait, and its further events wait in their order", async () => {
   await using nodes = await pair<Actors>();
   const { a, b, cluster: { members, sim }, failure, settle, pass } = nodes;
   type Note = { type: "note"; n: number; text: string };
@@ -321,20 +321,16 @@ Deno.test("a sender learns that it should wait, and events beyond 1,024 are repo
   sim.network.partition([["10.0.0.1"], ["10.0.0.2"]]);
   let n = 0;
   while (actor.send(note(n))) n++;
-  const free = n + 1;
-  for (let more = 0; more < 2_000; more++) actor.send(note(++n));
+  for (let more = 0; more < 1_100; more++) actor.send(note(++n));
+  const asked = Array.from({ length: 1_024 }, () => actor.snapshot());
   assert.equal((await failure(actor.ask(note(-1)))).code, "busy");
   sim.network.heal();
-  await pass(3_000);
+  await settle(Promise.all(asked));
   const { context } = await settle(actor.ask(note(-2)));
   const delivered = context.filter((n) => n >= 0);
   assert.deepEqual(
     delivered,
-    Array.from({ length: free + 1_024 }, (_, n) => n),
+    Array.from({ length: n + 1 }, (_, n) => n),
   );
-  const dropped = eventsOf(members[1], "message_dropped");
-  assert.equal(dropped[0]!.reason, "busy");
-  const metric = 'rookery_dropped_total{actor="actors",reason="busy"}';
-  const text = members[1].node.meter.text();
-  assert(text.includes(`${metric} ${2_000 - 1_024}\n`), text);
+  assert.deepEqual(eventsOf(members[1], "message_dropped"), []);
 });
