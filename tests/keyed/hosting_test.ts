@@ -4,7 +4,6 @@ import * as v from "valibot";
 import { assign, createMachine, fromCallback, spawnChild } from "xstate";
 import { ActorError, reply } from "rookery";
 import { fromSteps, MemoryStore, now } from "rookery/durable";
-import { connecting } from "../support/sim_distribution.ts";
 import { add, keysUpTo, Nodes, room } from "./rooms.ts";
 
 Deno.test("without a cookie, the first ask needs no time, and the node stops at once", async () => {
@@ -298,25 +297,6 @@ Deno.test("without store: false, the same options make a durable singleton", asy
   assert.match(
     all.seen("store_warning")[0].message,
     /Cannot start hall\/1: .*no hall/,
-  );
-});
-
-Deno.test("hosts that disagree about the store report each other", async () => {
-  await using all = new Nodes();
-  await all.host();
-  const other = await all.start({
-    ...connecting(),
-    durable: { store: new MemoryStore() },
-  });
-  other.host("room", room);
-  await all.pass(2_000);
-  assert.deepEqual(
-    all.seen("store_warning").map(({ message }) => message.split(", so")[0])
-      .sort(),
-    [
-      "n@10.0.0.1 hosts room without a store, and this node with one",
-      "n@10.0.0.2 hosts room with a store, and this node without one",
-    ],
   );
 });
 

@@ -5,9 +5,8 @@
  */
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
-import { MemoryStore, refTo } from "rookery/durable";
+import { refTo } from "rookery/durable";
 import { assign, createMachine, fromCallback, sendTo } from "xstate";
-import { connecting } from "../support/sim_distribution.ts";
 import { add, handOver, Nodes, room } from "./rooms.ts";
 
 Deno.test("a node without a cookie warns once of another node, if it hosts keys", async () => {
@@ -20,18 +19,6 @@ Deno.test("a node without a cookie warns once of another node, if it hosts keys"
   assert.equal(warnings(), 0);
   for (const name of "ab") node.keyed.discovered(`${name}@10.0.0.9`);
   assert.equal(warnings(), 1);
-});
-
-Deno.test("a durable host warns once of a keyed one, also if its machine is replaced", async () => {
-  await using all = new Nodes();
-  const durable = { store: new MemoryStore() };
-  const node = await all.start({ ...connecting(), durable });
-  node.host("room", room);
-  node.host("room", room, { replace: true });
-  await all.host();
-  const own = all.seen("store_warning")
-    .filter(({ message }) => message.includes("this node with one"));
-  assert.equal(own.length, 1);
 });
 
 Deno.test("a reply that is given after a move also answers a repetition of its request", async () => {

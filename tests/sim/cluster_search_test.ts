@@ -62,10 +62,11 @@ for (const [name, [places, seconds]] of Object.entries(lonely)) {
   });
 }
 
-Deno.test("a host that searches gives the cause, answers its own calls, and then warns", async () => {
+Deno.test("a host that searches gives the cause, starts no key, and then warns", async () => {
   await using all = new Nodes();
   const node = await host(all, fails);
-  assert(await all.timeOf(node.actor("room", "1").ask(add)) < 2_100);
+  const ask = () => all.settle(node.actor("room", "1").ask(add));
+  await assert.rejects(ask(), /room\/1.*a lookup of the cluster has failed/);
   const cause =
     "a lookup of the cluster has failed (Cannot find nodes with fails: too many requests)";
   assert.deepEqual(node.health(), {
@@ -77,6 +78,7 @@ Deno.test("a host that searches gives the cause, answers its own calls, and then
   assert(
     warnings(all)[0]!.includes(`within 45 s, and is ready anyway: ${cause}.`),
   );
+  assert.equal(await ask(), 1);
 });
 
 Deno.test("a host whose first lookups fail is ready when it has the keys of the cluster in view", async () => {

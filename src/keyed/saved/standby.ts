@@ -1,6 +1,6 @@
 /**
- * Decides when a host stands by: it hands its keys over and takes none, because its store fails and another host's works.
- * If the store fails for all hosts, the keys stay where they are.
+ * Decides when a host stands by: it hands its keys over and takes none, because another host's store works, and its own fails or
+ * it saves nothing. If the store fails for all hosts, the keys stay where they are.
  *
  * @module
  */

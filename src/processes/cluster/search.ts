@@ -2,8 +2,8 @@
  * Keeps a node that hosts keyed actors from being ready until it has found the cluster that it looks up. Otherwise
  * a rollout would stop the old nodes, which have the keys, before the new one knows them.
  *
- * The node has found its cluster when it has met a host that is ready, or when its lookups leave no doubt. This concerns
- * only its readiness: its hosts answer calls meanwhile.
+ * The node has found its cluster when it has met a host that is ready, or when its lookups leave no doubt. Until then,
+ * it starts no key without a store either, since that key may run elsewhere.
  *
  * @module
  */

@@ -90,20 +90,12 @@ Deno.test("a deployment from store: false to saved loses no room, even one that 
   assert.deepEqual(all.losses, []);
 });
 
-Deno.test("beside a durable host, both warn, and no event that it has acknowledged is overwritten", async () => {
+Deno.test("beside a durable host that isn't connected, no event that it has acknowledged is overwritten", async () => {
   await using all = new SavingNodes();
   const a = await all.saving();
   await all.contextOf(a, "1");
-  const b = await all.saving(room, durable);
+  const b = await all.saving(room, durable, { distribution: undefined });
   await all.pass(1_000);
-  assert.deepEqual(
-    all.seen("store_warning").map(({ message }) => message.split(". ")[0])
-      .sort(),
-    [
-      `${a.name} saves room, and this node hosts it as durable`,
-      `${b.name} hosts room as durable, and this node saves it`,
-    ],
-  );
   await all.ask(b, "1", { type: "keep", value: "acknowledged" });
   await all.ask(a, "1", add);
   await all.pass(2_000);

@@ -21,8 +21,13 @@ scenario(
     await using all = new SavingNodes(seed);
     const dice = all.sim.random.fork("mixed"), keys = keysUpTo(4);
     const below = (n: number) => Math.floor(dice.next() * n);
+    // Connected hosts would refuse all calls.
     const start = (at: number) =>
-      all.saving(board, { idleMs: 1_500, ...at === 1 && { store: undefined } });
+      all.saving(
+        board,
+        { idleMs: 1_500, ...at === 1 && { store: undefined } },
+        { distribution: undefined },
+      );
     const nodes = [await start(0), await start(1)];
     const acknowledged: [key: string, note: number][] = [];
     const calls: Promise<unknown>[] = [];
