@@ -49,10 +49,8 @@ for (
     assert.equal(await all.ask(second, "2", add), 11);
     const back = await deploy(1);
     assert.equal(await all.ask(back, "1", add), 2);
-    assert.equal(await all.ask(back, "2", add), 12);
-    assert.deepEqual(all.seen("state_warning").map(({ actor }) => actor), [
-      "room/2",
-    ]);
+    if (kind === "unsaved") assert.deepEqual(all.losses, ["room/2 unfit"]);
+    else await assert.rejects(all.ask(back, "2", add), /option migrate/);
     await all.until(() =>
       back.keyed.actor("room", "1").getSnapshot().status === "done"
     );

@@ -1,0 +1,222 @@
+/**
+ * What deployments do to the context of one stored actor. A story is a list of deployments, each with the calls that follow it.
+ *
+ * @module
+ */
+// deno-lint-ignore-file no-explicit-any
+import assert from "node:assert/strict";
+import { fromHandlers, reply } from "rookery";
+import * as v from "valibot";
+import { assign, createMachine, forwardTo, setup } from "xstate";
+
+/** Calls the actor of a story. */
+export interface Calls {
+  ask(type: string, fields?: object): Promise<any>;
+  context(): Promise<any>;
+}
+
+export type Deployment = readonly [
+  machine: any,
+  options: object,
+  calls: (actor: Calls) => Promise<unknown>,
+];
+
+const set: any = { actions: assign(({ event }: any) => event.fields) };
+
+const buy = {
+  actions: [
+    assign(({ context }: any) => ({ points: context.points + 10 })),
+    (reply as any)(({ context }: any) => context.points),
+  ],
+};
+
+function machine(context: any, version?: string): any {
+  return createMachine({
+    ...version && { version },
+    context,
+    on: { set, buy },
+  });
+}
+
+function parentOf(child: any): any {
+  return setup({ actors: { child } }).createMachine({
+    invoke: { id: "child", src: "child" },
+    on: { set, buy: { actions: forwardTo("child") } },
+  });
+}
+
+function handlers(context: any, version = "1"): any {
+  const buy = ({ context }: any) => context.points += 10;
+  return fromHandlers({
+    version,
+    context,
+    handlers: {
+      buy,
+      set: ({ context }, { fields }: any) => Object.assign(context, fields),
+      redeem: ({ context }) => delete context.voucher,
+    },
+    work: { buyLater: buy },
+  });
+}
+
+const sets = (fields: object) => (actor: Calls) => actor.ask("set", { fields });
+
+const visit = sets({ visits: 1 });
+
+const has = (context: object) => async (actor: Calls) => {
+  await visit(actor);
+  assert.deepEqual(await actor.context(), { ...context, visits: 1 });
+};
+
+const buys = (points: number) => async (actor: Calls) =>
+  assert.equal(await actor.ask("buy"), points);
+
+const isRefused = (type: string, reason: RegExp) => (actor: Calls) =>
+  assert.rejects(actor.ask(type, { fields: {} }), reason);
+
+const nan = /missing field context\.points into NaN.*migrate/;
+
+/** Options whose `migrate` converts the contexts of the major version 1. */
+const converting = (convert: (context: any) => object) => ({
+  migrate: (stored: any, version: string) =>
+    parseInt(version) === 1
+      ? { ...stored, context: convert(stored.context) }
+      : stored,
+});
+
+const toCents = converting((old) => ({ ...old, balance: old.balance * 100 }));
+const addPoints = converting((old) => ({ points: 0, ...old }));
+const dropVoucher = converting((old) => (delete old.voucher, old));
+
+const visits = v.optional(v.number());
+
+const inCents = v.union([
+  v.pipe(
+    v.object({ euros: v.number() }),
+    v.transform(({ euros }) => ({ cents: euros * 100 })),
+  ),
+  v.object({ cents: v.number(), visits }),
+]);
+
+const cart = createMachine({
+  context: { items: [{ name: "tea" }] } as any,
+  on: {
+    set,
+    more: {
+      actions: assign(({ context }: any) => ({
+        items: context.items.map((it: any) => ({ ...it, count: it.count + 1 })),
+      })),
+    },
+  },
+});
+
+export const stories: Record<string, readonly Deployment[]> = {
+  "a new field gets its initial value, once": [
+    [machine({}), {}, visit],
+    [machine({ points: 5 }), {}, buys(15)],
+    [machine({ points: 7 }), {}, buys(25)],
+  ],
+  "so does one of a child, whose parent has a schema": [
+    [parentOf(machine({})), {}, visit],
+    [parentOf(machine({ points: 5 })), { context: v.object({}) }, buys(15)],
+  ],
+  "so does one of handlers": [
+    [handlers({}), {}, visit],
+    [handlers({ points: 5 }), {}, buys(15)],
+  ],
+  "migrate comes before the new fields": [
+    [machine({}, "1"), {}, visit],
+    [
+      machine({ points: 5, tags: [] }, "2"),
+      addPoints,
+      has({ points: 0, tags: [] }),
+    ],
+  ],
+  "a field that a schema calls optional stays absent": [
+    [machine({}), {}, visit],
+    [machine({ price: 12 }), {
+      context: v.object({ visits, price: v.optional(v.number()) }),
+    }, has({})],
+  ],
+  "a field that was set to undefined stays so": [
+    [machine({ voucher: "A" }), {}, sets({ voucher: undefined })],
+    [machine({ voucher: "A" }), {}, has({ voucher: undefined })],
+  ],
+  "a field that migrate has removed stays removed": [
+    [machine({ voucher: "A" }, "1"), {}, visit],
+    [machine({ voucher: "A" }, "2"), dropVoucher, has({})],
+    [machine({ voucher: "A" }, "2"), dropVoucher, has({})],
+    [machine({ voucher: "A" }, "2.1"), dropVoucher, has({})],
+  ],
+  "so does one that a handler has deleted, even through a rollback": [
+    [handlers({ voucher: "A" }), {}, (actor) => actor.ask("redeem")],
+    [handlers({ voucher: "A" }), {}, has({})],
+    [handlers({}), {}, sets({ visits: 2 })],
+    [handlers({ voucher: "A" }), {}, has({})],
+  ],
+  "a context function isn't called again, and NaN is refused until migrate adds the field":
+    [
+      [machine(() => ({}), "1"), {}, visit],
+      [machine(() => assert.fail("called"), "1"), {}, async (actor) => {
+        await isRefused("buy", nan)(actor);
+        await has({})(actor);
+      }],
+      [machine(() => ({ points: 5 }), "2"), addPoints, buys(10)],
+    ],
+  "NaN is refused in a child": [
+    [parentOf(machine(() => ({}))), {}, visit],
+    [parentOf(machine(() => ({ points: 0 }))), {}, isRefused("buy", nan)],
+  ],
+  "NaN is refused in handlers and their work": [
+    [handlers(() => ({})), {}, visit],
+    [handlers(() => ({ points: 0 })), {}, async (actor) => {
+      await isRefused("buy", nan)(actor);
+      await isRefused("buyLater", nan)(actor);
+      await has({})(actor);
+    }],
+  ],
+  "NaN is refused in an item of a list": [
+    [cart, {}, visit],
+    [cart, {}, isRefused("more", /context\.items\[\]\.count into NaN/)],
+  ],
+  "a NaN from an event, or in a field that exists, is data": [
+    [machine({ points: undefined }), {}, sets({ reading: NaN })],
+    [machine({ points: undefined }), {}, buys(NaN)],
+    [machine({}), {}, has({ points: NaN, reading: NaN })],
+  ],
+  "an older schema keeps the fields that it doesn't know": [
+    [machine({}), {}, sets({ address: "Mill Lane", cards: [{ colour: 1 }] })],
+    [machine({}), {
+      context: v.object({ visits, cards: v.array(v.object({})) }),
+    }, visit],
+    [machine({}), {}, has({ address: "Mill Lane", cards: [{ colour: 1 }] })],
+  ],
+  "also if it adds a default": [
+    [machine({}), {}, sets({ address: "Mill Lane" })],
+    [machine({}), {
+      context: v.object({ visits, coupon: v.optional(v.string(), "") }),
+    }, visit],
+    [machine({}), {}, has({ address: "Mill Lane", coupon: "" })],
+  ],
+  "a field that a schema has converted isn't converted again": [
+    [machine({}), {}, sets({ euros: 5 })],
+    [machine({}), { context: inCents }, has({ cents: 500 })],
+    [machine({}), { context: inCents }, sets({ cents: 600 })],
+    [machine({}), { context: inCents }, has({ cents: 600 })],
+  ],
+  "a host without migrate refuses a migrated state, so it is migrated once": [
+    [machine({ balance: 5 }, "1"), {}, visit],
+    [machine({}, "2"), toCents, sets({ visits: 2 })],
+    [machine({}, "1"), {}, isRefused("set", /version "2".*option migrate/)],
+    [machine({}, "2"), toCents, has({ balance: 500 })],
+  ],
+  "it also refuses an actor that the later version has created": [
+    [machine({ balance: 500 }, "2"), toCents, visit],
+    [machine({}), {}, isRefused("set", /version "2".*option migrate/)],
+  ],
+  "it continues the same major version, and one that has no migrate either": [
+    [machine({ points: 0 }, "1.1"), converting((same) => same), buys(10)],
+    [machine({ points: 0 }, "1"), {}, buys(20)],
+    [machine({ points: 0 }, "2"), {}, buys(30)],
+  ],
+};

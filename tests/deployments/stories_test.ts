@@ -1,0 +1,46 @@
+// deno-lint-ignore-file no-explicit-any
+import assert from "node:assert/strict";
+import { assign, createMachine } from "xstate";
+import { saved, SavingNodes } from "../keyed/saved/nodes.ts";
+import { stories } from "./stories.ts";
+
+const kinds = {
+  durable: { store: undefined },
+  saved,
+  memory: { store: false },
+};
+
+for (const [name, story] of Object.entries(stories)) {
+  Deno.test(name, async () => {
+    for (const [kind, own] of Object.entries(kinds)) {
+      // An actor in memory is lost if its only host refuses it.
+      if (kind === "memory" && name.includes("refuses")) continue;
+      await using all = new SavingNodes();
+      let before: any;
+      for (const [machine, options, calls] of story) {
+        const node = await all.saving(machine, { ...options, ...own });
+        if (before) await all.settle(before.stop());
+        before = node;
+        await calls({
+          ask: (type, fields) => all.ask(node, "ann", { type, ...fields }),
+          context: () => all.contextOf(node, "ann"),
+        }).catch((cause) => {
+          throw new Error(`It fails for the kind ${kind}`, { cause });
+        });
+      }
+    }
+  });
+}
+
+Deno.test("each stored actor gets its own copy of a new field", async () => {
+  await using all = new SavingNodes();
+  const tag = assign(({ context }: any) => (context.tags?.push("new"), {}));
+  const tagged = (context: object) =>
+    createMachine({ context, on: { tag: { actions: tag } } });
+  for (const context of [{}, { tags: [] }]) {
+    const node = await all.saving(tagged(context), kinds.durable);
+    for (const key of "12") await all.ask(node, key, { type: "tag" });
+    await all.settle(node.stop());
+  }
+  assert.deepEqual(await all.storedOf("2"), { tags: ["new"] });
+});
