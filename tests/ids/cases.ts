@@ -388,6 +388,28 @@ for (const [work, src] of Object.entries(payments)) {
 
 test(
   ["durable"],
+  "the work of a handler that reuses an id parks its actor",
+  async (cluster) => {
+    const pay = ({ self, step }: any) =>
+      step("pay", ({ id }: any) => payTwice(self, id));
+    const { node, actor } = await withTill(
+      cluster,
+      fromHandlers({ context: {}, handlers: {}, work: { pay } }),
+    );
+    node.host("till", till);
+    actor.send({ type: "pay" });
+    await assert.rejects(
+      cluster.settle((node.actor(name, "1") as any).result()),
+      {
+        code: "parked",
+        message: /another event with this id/,
+      },
+    );
+  },
+);
+
+test(
+  ["durable"],
   "a hosted function that reuses an id is parked, and hasn't failed for good",
   async (cluster) => {
     const { node } = await withTill(cluster, payments["a step"]);

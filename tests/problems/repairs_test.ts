@@ -157,7 +157,7 @@ Deno.test("each move gives a parked saved actor one attempt, which succeeds afte
   await sim.settle(node.stop());
 });
 
-Deno.test("a failed request keeps its error under its id after the fix, and succeeds under a new one", async () => {
+Deno.test("a request that has crashed its step succeeds under its id after the fix", async () => {
   const { sim, start } = site();
   await using node = await start();
   let hasBug = true;
@@ -171,6 +171,5 @@ Deno.test("a failed request keeps its error under its id after the fix, and succ
   await sim.settle(wallet.create());
   await assert.rejects(pay("first"), /no currency/);
   hasBug = false;
-  await assert.rejects(pay("first"), /no currency/);
-  assert.deepEqual(Object(await pay("second")).context, { isPaid: true });
+  assert.deepEqual(Object(await pay("first")).context, { isPaid: true });
 });
