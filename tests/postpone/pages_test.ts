@@ -138,6 +138,24 @@ testPages(
 
 testPages(
   movingKinds,
+  "a late reply holds up no retry with the id of an error",
+  async (site, cluster) => {
+    await site.start();
+    const { actor } = await site.page(), answer = { type: "answer" };
+    site.reroute(undefined);
+    const lost = actor.send(answer, { timeoutMs: 100 }).catch(Object);
+    const { id } = await cluster.settle<any>(lost);
+    site.reroute(0);
+    await cluster.advance(5_000);
+    const called = actor.ask({ type: "call" });
+    await cluster.advance(100);
+    assert.ok(await msOf(cluster, actor.send(answer, { id })) < 2_000);
+    assert.equal(await cluster.settle(called), "hello");
+  },
+);
+
+testPages(
+  movingKinds,
   "more late replies than a browser has connections hold up no later event",
   async (site, cluster) => {
     await site.start();
