@@ -1,0 +1,28 @@
+/**
+ * A seeded trial of what callers are told, for each kind of actor and each transport, with faults of the network, the nodes
+ * and the store:
+ *
+ * 1. No event counts twice, whether its client or its program repeats it.
+ * 2. An acknowledged event counts, and gets its own answer. Only a saved actor whose host is lost may forget its latest steps.
+ * 3. An event whose failure is certain doesn't count.
+ * 4. A page's events keep their order, and its view ends up as the actor's state.
+ *
+ * `TRIAL_SEEDS=1-200` runs this range of seeds. `TRIAL_VERBOSE=1` tells the story of each.
+ *
+ * @module
+ */
+import assert from "node:assert/strict";
+import { kinds } from "../postpone/cluster.ts";
+import { isFullRun } from "../support/sim_scenario.ts";
+import { runTrial } from "./trial_outcomes/run.ts";
+
+const [from, to = from] = Deno.env.get("TRIAL_SEEDS")?.split("-").map(Number) ??
+  [1, isFullRun ? 6 : 1];
+
+for (const kind of kinds) {
+  for (let seed = from!; seed <= to!; seed++) {
+    Deno.test(`each event counts once, as its caller was told (${kind}, seed ${seed})`, async () => {
+      assert.deepEqual(await runTrial(kind, seed), []);
+    });
+  }
+}
