@@ -7,7 +7,7 @@ import { serve } from "rookery/serve";
 import { SeededRandom } from "rookery/sim";
 import { assign, createMachine } from "xstate";
 import { Cluster, movingKinds, name, upTo } from "../postpone/cluster.ts";
-import { testStores } from "./stores.ts";
+import { testStores } from "../postpone/stores.ts";
 import { someOf } from "../support/sim_scenario.ts";
 import { failure, intercepted, lostAnswer } from "../support/store_link.ts";
 
