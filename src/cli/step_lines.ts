@@ -6,6 +6,7 @@
 import type { Waiting } from "../api/durable_waiting.ts";
 import { type Hosting, waitingOf } from "../durable/operate/waiting.ts";
 import { progressOf } from "../durable/steps/statuses.ts";
+import { loadWhole } from "../durable/store/backlog_reads.ts";
 import { LogAccess } from "../durable/store/log_access.ts";
 import { hasLogs } from "../durable/store/log_store.ts";
 import type { DurableStore } from "../ports/store.ts";
@@ -20,7 +21,7 @@ export async function waitingIn(
   hosting?: Hosting,
   wanted?: readonly string[],
 ): Promise<Waiting> {
-  const stored = await store.load(id);
+  const stored = await loadWhole(store, id);
   const logs = hasLogs(store) ? new LogAccess(store) : undefined;
   const steps = await progressOf(id, stored, logs, { wanted });
   return waitingOf(id, stored, Date.now(), hosting, steps);

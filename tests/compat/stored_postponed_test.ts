@@ -34,6 +34,24 @@ testDatabases("stored/postponed", async (t, source) => {
     () => checkErasure(source),
   );
 
+  await t.step("the waiting events get rows once they are many", async () => {
+    await using node = await start(2 * minuteMs);
+    await using store = storeAt(source);
+    await store.open();
+    for (const type of ["desk", "lobby"] as const) {
+      const actor = node.actor(type, "1");
+      const visit = {
+        type: "visit",
+        name: "large",
+        bag: "x".repeat(3_000),
+      } as const;
+      actor.send(visit);
+      await actor.snapshot(patient);
+      const { state } = (await store.load(`${type}/1`))!;
+      assert.doesNotMatch(state, /sent later/);
+    }
+  });
+
   {
     await using node = await start(3 * minuteMs);
     await t.step(
@@ -98,7 +116,7 @@ async function checkVisitors(
   assert.equal(await retry(), "served with id");
   assert.deepEqual(
     await actor.ask({ type: "list" }, patient),
-    [...visitors[type], "new"],
+    [...visitors[type], ...type === "savedDesk" ? [] : ["large"], "new"],
   );
 }
 

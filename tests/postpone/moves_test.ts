@@ -185,7 +185,7 @@ for (const options of [{ idleMs: 1_000 }, { keysMax: 1 }]) {
 
 testKinds(
   storedKinds,
-  "a stored state has the fields needs and postponed only while events wait",
+  "a stored state has the field postponed only while events wait",
   async (cluster) => {
     const { actor } = await cluster.run(shop());
     const storedAfter = async (type: string) => {
@@ -194,7 +194,6 @@ testKinds(
       return (await cluster.store.load(`${name}/1`))!.state;
     };
     const waiting = await storedAfter("buy");
-    assert.match(waiting, /"needs":/);
     assert.match(waiting, /"postponed":/);
     assert.doesNotMatch(await storedAfter("open"), /needs|postponed/);
   },

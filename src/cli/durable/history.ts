@@ -13,6 +13,7 @@ import { tableLines } from "../table.ts";
 import { idOf } from "./names.ts";
 import { printError, storeCodes, useStore } from "./store.ts";
 import { printLines } from "./text.ts";
+import { loadWhole } from "../../durable/store/backlog_reads.ts";
 import { waitingOf } from "../../durable/operate/waiting.ts";
 
 const limitDefault = 20;
@@ -23,7 +24,7 @@ export async function history(
 ): Promise<number> {
   return await useStore(source, async (store) => {
     const id = await idOf(store, given);
-    const stored = await store.load(id);
+    const stored = await loadWhole(store, id);
     const steps = await store.history(id, {
       ...(before !== undefined && { before }),
       limit,

@@ -4,6 +4,7 @@
  * @module
  */
 import { partsOf } from "../../durable/format/message.ts";
+import { loadWhole } from "../../durable/store/backlog_reads.ts";
 import { parseRecord } from "../../durable/format/record.ts";
 import { withoutUrlSecrets } from "../../protocol/general/password.ts";
 import { parkedReason } from "../../durable/operate/retry.ts";
@@ -118,7 +119,7 @@ type Actor = Listed & {
 
 /** Adds what an actor waits for, and why it is parked. */
 async function withReason(store: DurableStore, actor: Listed): Promise<Actor> {
-  const stored = await store.load(actor.id);
+  const stored = await loadWhole(store, actor.id);
   return {
     ...actor,
     reason: stored && parkedReason(stored),

@@ -17,6 +17,7 @@ const durableParts = {
   runs: "logs",
   tickets: "work under a limit",
   failures: "failed work",
+  backlog: "postponed events",
 } as const;
 
 /** Is appended to the stamp of a save by a write that a copy may overwrite, such as one that changes when it is due. */

@@ -7,6 +7,7 @@ import type { Waiting } from "../../api/durable_waiting.ts";
 import { waitUpTo } from "../../ports/wait_up_to.ts";
 import type { Clock } from "../../ports/world.ts";
 import { progressOf } from "../steps/statuses.ts";
+import { loadWhole } from "../store/backlog_reads.ts";
 import { storeReason } from "../store/health.ts";
 import type { StoreAccess } from "../store/store_access.ts";
 import { type Surroundings, withStuck } from "./stuck.ts";
@@ -38,7 +39,7 @@ export async function explain(
   if (known !== undefined) return failed(known);
   const startMs = clock.nowMs();
   const limit = { clock, untilMs: startMs + STEPS_MS_MAX };
-  const read = access.store.load(id).then(async (stored) => {
+  const read = loadWhole(access.store, id).then(async (stored) => {
     const steps = await progressOf(id, stored, access.logs, { wanted, limit });
     const wallMs = clock.wallMs(), hosting = surroundings.hostingOf(id);
     const own = waitingOf(id, stored, wallMs, hosting, steps);
