@@ -100,7 +100,7 @@ Deno.test("beside a host that saves a type, one in memory starts no key anew tha
 
 async function searching(all: SavingNodes, lookUp: unknown, options: object) {
   const distribution = { cookie: "biscuit", connect: [lookUp] };
-  const node = await all.withStore({ distribution });
+  const node = await all.withStore({ topologies: {}, distribution });
   node.host("room", room, options);
   return node;
 }
