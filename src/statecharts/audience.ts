@@ -14,6 +14,8 @@ import {
   type Ref,
   type Snapshot,
 } from "./xstate_internals.ts";
+import { showSnapshots } from "../xstate/actor_hooks.ts";
+import { replaceLookup } from "../xstate/system_hooks.ts";
 
 interface Listener extends Observer<Snapshot> {
   emitted?(event: AnyEvent): void;
@@ -35,10 +37,12 @@ export class Audience {
     this.#later = later;
     if (!former) return;
     for (const ref of former.members.values()) {
-      ref.getSnapshot = () => this.current(ref)._snapshot;
+      showSnapshots(ref, () => this.current(ref)._snapshot);
     }
     const system = former.members.get(0)?.system;
-    if (system) system.get = (id) => this.#family!.root.system.get(id);
+    if (system) {
+      replaceLookup(system, (id) => this.#family!.root.system.get(id));
+    }
     if (!this.#listeners) return;
     for (const number of this.#listeners.keys()) {
       const ref = family.members.get(number);

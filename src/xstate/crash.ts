@@ -7,15 +7,11 @@
  *
  * @module
  */
-import type { AnyRef, Logic } from "./logic.ts";
-import { isRunning } from "./system.ts";
+import { type AnyRef, replaceLogic } from "./logic.ts";
+import { isRunning, logicOf } from "./system.ts";
 
 /** Advanced. The type of the event with which {@linkcode crash} crashes an actor. It appears in inspection events. */
 export const crashEventType = "actor.crash";
-
-interface WithLogic {
-  logic: Logic;
-}
 
 /**
  * Crashes the actor `ref` with `error`. If the actor is handling an event, it finishes that event first. Returns false
@@ -42,15 +38,17 @@ interface WithLogic {
  */
 export function crash(ref: AnyRef, error: unknown): boolean {
   if (!isRunning(ref)) return false;
-  const actor = ref as unknown as WithLogic;
   // Inherits from the old logic, since others still look up the actor's kind there.
-  actor.logic = Object.create(actor.logic, {
-    transition: {
-      value() {
-        throw error;
+  replaceLogic(
+    ref,
+    Object.create(logicOf(ref), {
+      transition: {
+        value() {
+          throw error;
+        },
       },
-    },
-  });
+    }),
+  );
   ref.send({ type: crashEventType });
   return true;
 }

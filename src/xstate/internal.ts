@@ -4,8 +4,11 @@
  * @module
  */
 import { Attached } from "./attached.ts";
-import type { AnyRef } from "./logic.ts";
-import { logicOf, rootOf } from "./system.ts";
+
+interface Actor {
+  readonly logic: object;
+  readonly _parent?: Actor;
+}
 
 const marks = new Attached<true>();
 
@@ -16,10 +19,11 @@ export function internal<Root extends object>(root: Root): Root {
 }
 
 /** Whether the actor's own logic is marked, as that of one that only passes messages on. */
-export function isInternal(ref: AnyRef): boolean {
-  return marks.has(logicOf(ref));
+export function isInternal(ref: object): boolean {
+  return marks.has((ref as Actor).logic);
 }
 
-export function isInInternalTree(ref: AnyRef): boolean {
-  return marks.has(logicOf(rootOf(ref)));
+export function isInInternalTree(ref: object): boolean {
+  const { _parent: parent } = ref as Actor;
+  return parent ? isInInternalTree(parent) : isInternal(ref);
 }

@@ -1,6 +1,6 @@
 /**
- * Types for actors that don't depend on the type parameters of an XState version. All XState logic and actors match
- * them.
+ * Types for actors that don't depend on the type parameters of an XState version, and what can be done with their logic. All
+ * XState logic and actors match these types.
  *
  * @module
  */
@@ -42,4 +42,35 @@ export interface AnyState {
   readonly error?: unknown;
   /** The children of a machine. */
   readonly children?: Readonly<Record<string, AnyRef | undefined>>;
+}
+
+/** Machines and transition functions only compute. Other logic has a `start`, in which it does its work. */
+export function isWork(logic: { readonly start?: unknown }): boolean {
+  return logic.start !== undefined && !("root" in logic);
+}
+
+/** XState reads an actor's logic in each step, and before its first snapshot. */
+export function replaceLogic(ref: object, logic: object): void {
+  (ref as { logic: object }).logic = logic;
+}
+
+/** Lets a running actor take one step with `transition` in place of its own. */
+export function stepWith<State, Event, Scope>(
+  ref: {
+    readonly logic: {
+      transition(state: State, event: Event, scope: Scope): State;
+    };
+    send(event: Event): void;
+  },
+  event: Event,
+  transition: (state: State, event: Event, scope: Scope) => State,
+): void {
+  const { logic } = ref;
+  const once: typeof transition = (...given) => {
+    replaceLogic(ref, logic);
+    return transition(...given);
+  };
+  // It inherits from the logic, since the step reads its other properties first.
+  replaceLogic(ref, Object.create(logic, { transition: { value: once } }));
+  ref.send(event);
 }

@@ -6,17 +6,17 @@
  * @module
  */
 import type { AnyRef } from "./logic.ts";
-import type { TimerSystem } from "./timer_index.ts";
 import { textIn, thrownOn } from "./triggers.ts";
+import { findState, stateOf } from "./actor_state.ts";
 
 interface Item {
   readonly value: { readonly type: string };
   readonly next: Item | null;
 }
 
-export type Process = (event: Item["value"]) => void;
+type Process = (event: Item["value"]) => void;
 
-export interface WithMailbox {
+interface WithMailbox {
   readonly _snapshot?: { readonly status: string; readonly error?: unknown };
   readonly mailbox?: {
     /** Whether the actor has started. */
@@ -27,11 +27,6 @@ export interface WithMailbox {
     enqueue: Process;
   };
 }
-
-const lastEvents = new WeakMap<AnyRef, Item["value"]>();
-
-/** The events that still waited when a crash ended their actor. */
-const cleared = new WeakMap<AnyRef, Item["value"][]>();
 
 /** Advanced. The highest number that `mailboxDepth` returns, since it stops counting there. */
 export const mailboxDepthMax = 10_000;
@@ -54,34 +49,28 @@ export function isInStep(ref: AnyRef): boolean {
 }
 
 /** Replaces the `_send` of an actor that ignores events while its children are stopped. */
-export function muted(): void {}
+function muted(): void {}
+
+/** Makes an actor ignore all events. Returns a function that undoes this. */
+export function mute(ref: object): () => void {
+  const actor = ref as { _send: unknown }, { _send: send } = actor;
+  actor._send = muted;
+  return () => void (actor._send = send);
+}
 
 /** Whether the actor would handle an event right now. */
 export function isIdle(ref: AnyRef): boolean {
   return !isInStep(ref) && (ref as { _send?: unknown })._send !== muted;
 }
 
-/**
- * Makes {@linkcode lastEventOf} and {@linkcode takeCleared} work in a system. XState cancels the timers of an actor that ends before it forgets the
- * event.
- */
-export function keepLastEvents({ scheduler }: TimerSystem): void {
-  const { cancelAll } = scheduler;
-  scheduler.cancelAll = (source) => {
-    noteLastEvent(source);
-    if (hasCrashed(source)) noteCleared(source);
-    cancelAll(source);
-  };
-}
-
 /** Returns, once, the events that still waited when a crash ended the actor, except XState's own. */
 export function takeCleared(ref: AnyRef): readonly Item["value"][] {
-  const events = cleared.get(ref) ?? [];
-  cleared.delete(ref);
+  const state = stateOf(ref), { cleared: events = [] } = state;
+  state.cleared = undefined;
   return events;
 }
 
-function hasCrashed(ref: AnyRef): boolean {
+export function hasCrashed(ref: AnyRef): boolean {
   return (ref as unknown as WithMailbox)._snapshot?.status === "error";
 }
 
@@ -104,13 +93,13 @@ export function noteCleared(ref: AnyRef): void {
       events.push(item.value);
     }
   }
-  if (events.length > 0) cleared.set(ref, events);
+  if (events.length > 0) stateOf(ref).cleared = events;
 }
 
-/** For a system with a scheduler of its own, whose `cancelAll` must call this. */
+/** Keeps the present event for {@linkcode lastEventOf}. Call it before XState clears the mailbox. */
 export function noteLastEvent(ref: AnyRef): void {
   const event = currentEventOf(ref);
-  if (event) lastEvents.set(ref, event);
+  if (event) stateOf(ref).lastEvent = event;
   noteTrigger(ref);
 }
 
@@ -134,5 +123,5 @@ function currentEventOf(ref: AnyRef): Item["value"] | undefined {
 export function lastEventOf(
   ref: AnyRef,
 ): { readonly type: string } | undefined {
-  return lastEvents.get(ref);
+  return findState(ref)?.lastEvent;
 }

@@ -17,4 +17,7 @@ interface StepHooks {
   holdRaised?: (machine: never, snapshot: never, event: never) => void;
 }
 
+/** Holds the postponed events of an actor on its system. */
+export const QUEUE: unique symbol = Symbol.for("rookery.postponed");
+
 export const hooks: StepHooks = {};

@@ -1,16 +1,20 @@
 /**
- * Surrounds each step of a program's actor: tells `stray_promises.ts` whose step it is, shows it to the node's witness, and
- * ends a cycle of events.
+ * What happens around each step of a program's actor, whichever runner it has. An event passes these stages, from the
+ * outside in:
  *
- * XState delivers an event at once, unless its recipient is in the middle of a step. So in each cycle of `sendTo`, one actor
- * gets new events during its own steps, and its mailbox never empties. Only such steps count, so a burst of any size passes.
+ * 1. `process`: a machine with `postpone` may keep the event, and takes the steps of those that are ready (`postpone/steps.ts`).
+ * 2. `limitedStep`: counts the steps that lead to further events, and ends a cycle (`cycles.ts`).
+ * 3. `step`: passes a `reply` on to a child, marks whose step it is, shows it to the node's witness, and afterwards releases
+ *    what has waited for its end (`step_ends.ts`).
+ * 4. The async context of the actor's host (`host_context.ts`).
+ * 5. XState. It reports each microstep (`microsteps.ts`), runs actions (`actor_hooks.ts`), and sends events and sets timers
+ *    (`system_hooks.ts`). A new context may be frozen (`frozen_contexts.ts`), and a refusal undoes the step (`refusals.ts`).
  *
- * This replaces the actor's `_process` and `_initState` (XState 5.33.4; `tests/processes/machines_trial` checks this).
+ * This replaces the actor's `_process`, `_initState` and `start` (XState 5.33.4; `tests/processes/machines_trial` checks this).
  *
  * @module
  */
-import type { AnyRef, AnyState } from "./logic.ts";
-import { CycleError, ITERATIONS_MAX } from "./microsteps.ts";
+import type { AnyRef, AnyState, Logic } from "./logic.ts";
 import { beginStep, endStep } from "./step_ends.ts";
 import { hooks } from "./step_hooks.ts";
 import { stepping, watchMachine, watchValue } from "./stray_promises.ts";
@@ -23,58 +27,24 @@ import {
   type Witness,
   witnessOf,
 } from "./witness.ts";
-import { asHost, type HostContext, hostContexts } from "./host_context.ts";
+import { asHost, hostContexts } from "./host_context.ts";
+import { type ActorState, STATE, stateOf } from "./actor_state.ts";
+import { type Actor as Cycling, checkCycle } from "./cycles.ts";
 
 interface Event {
   readonly type: string;
-  readonly error?: unknown;
 }
 
 const init: Event = { type: "xstate.init" };
 
-interface Queued {
-  readonly next: Queued | null;
-  /** Not XState's: one more than that of the event before it. */
-  place?: number;
-}
-
-/** Each event of a burst may lead to so many more, even if that exceeds the limit. */
-const ROUNDS_PER_EVENT = 100;
-
-/** A cycle that multiplies its events would fill the memory first. So many may wait for each step of the limit, besides a burst. */
-const WAITING_PER_STEP = 10;
-
-/** What a child's cycle counts for in its parent, which may restart the child endlessly. */
-const CHILD_CYCLE_STEPS = ITERATIONS_MAX / 2;
-
-const CONTEXT = Symbol("context");
-
-interface Actor {
+interface Actor extends Cycling {
   [WITNESS]?: Witness;
-  [CONTEXT]?: HostContext | undefined;
-  readonly id: string;
-  readonly logic: {
-    readonly config?: { readonly options?: { maxIterations?: number } };
-  };
+  readonly [STATE]: ActorState;
   readonly options: { readonly input?: unknown };
-  readonly mailbox: Mailbox;
   readonly _parent?: Actor;
-  _snapshot: { status: string; context?: unknown; error?: unknown };
   start(): unknown;
   _process(event: Event): void;
   _initState(stored: unknown): void;
-  _error(error: unknown): void;
-}
-
-/** XState replaces it when the actor ends. */
-interface Mailbox {
-  readonly _current: Queued | null;
-  readonly _last: Queued | null;
-  _process(event: Event): void;
-  /** Not XState's: the steps that have added to it since it was empty. */
-  refills?: number;
-  /** Not XState's: the most events that one of those steps has added. */
-  burst?: number;
 }
 
 /** Call it before the actor computes its first snapshot. Within `getInitialSnapshot`, also use {@linkcode asFirstStep}. */
@@ -83,11 +53,60 @@ export function watchSteps(ref: object, endsCycles = true): void {
   watchMachine(actor.logic);
   const witness = witnessOf(ref as AnyRef);
   if (witness) actor[WITNESS] = witness;
-  actor[CONTEXT] = hostContexts.get((ref as AnyRef).system);
+  const state = stateOf(ref);
+  state.asyncContext = hostContexts.get((ref as AnyRef).system);
+  state.endsCycles = endsCycles;
   actor._initState = initState;
-  actor._process = endsCycles ? limitedStep : step;
-  actor.mailbox._process = actor._process.bind(actor);
+  actor._process = process;
+  actor.mailbox._process = process.bind(actor);
   actor.start = start;
+}
+
+function process(this: Actor, event: Event): void {
+  const { postponing } = this[STATE];
+  if (postponing) postponing(event);
+  else limitedStep(this, event);
+}
+
+export function limitedStep(actor: Actor, event: Event): void {
+  const { mailbox } = actor, last = mailbox._last;
+  step(actor, event);
+  if (actor[STATE].endsCycles) checkCycle(actor, event, mailbox, last);
+}
+
+function step(actor: Actor, event: Event): void {
+  if (actor._parent) hooks.passReply?.(event, actor.logic);
+  const resumed = actor._parent && hooks.resumeReply?.(event, actor);
+  const outer = stepping.ref, before = actor._snapshot;
+  const ref = stepping.ref = actor as unknown as AnyRef;
+  const witness = actor[WITNESS], recorder = witness?.recorder;
+  const recorded = recorder?.before(ref, event);
+  const stopwatch = witness?.stopwatch, begun = stopwatch?.begin();
+  let hasSucceeded = false;
+  beginStep();
+  try {
+    const { _process: inXState } = actor.constructor.prototype,
+      { asyncContext } = actor[STATE];
+    if (asyncContext) asyncContext.run(inXState, actor, event);
+    else inXState.call(actor, event);
+    const { context, status } = actor._snapshot;
+    if (status !== "error") hasSucceeded = true;
+    if (hasSucceeded) resumed?.();
+    watchValue(context, "the reducer");
+    if (status !== before.status && actor._parent) {
+      // A promise that was only stopped runs on, and may still answer.
+      const isSettled = status !== "stopped" && !("root" in actor.logic);
+      hooks.reviewReplies?.(
+        actor,
+        isSettled ? [context, actor.options.input] : context,
+      );
+    }
+  } finally {
+    stepping.ref = outer;
+    endStep(hasSucceeded, ref.system);
+    stopwatch?.end(begun!, ref, event);
+    if (recorded) recorder!.after(recorded, before as AnyState);
+  }
 }
 
 /** How many actors are in the middle of their start, or of the effects of a step. */
@@ -165,96 +184,23 @@ function start(this: Actor): unknown {
   );
 }
 
-/** Takes one event, and shows that to recent events and the stopwatch if they are on. */
-function step(this: Actor, event: Event): void {
-  if (this._parent) hooks.passReply?.(event, this.logic);
-  const resumed = this._parent && hooks.resumeReply?.(event, this);
-  const outer = stepping.ref, before = this._snapshot;
-  const ref = stepping.ref = this as unknown as AnyRef;
-  const witness = this[WITNESS], recorder = witness?.recorder;
-  const recorded = recorder?.before(ref, event);
-  const stopwatch = witness?.stopwatch, begun = stopwatch?.begin();
-  let hasSucceeded = false;
-  beginStep();
-  try {
-    const { _process: process } = this.constructor.prototype;
-    if (this[CONTEXT]) this[CONTEXT].run(process, this, event);
-    else process.call(this, event);
-    const { context, status } = this._snapshot;
-    if (status !== "error") hasSucceeded = true;
-    if (hasSucceeded) resumed?.();
-    watchValue(context, "the reducer");
-    if (status !== before.status && this._parent) {
-      // A promise that was only stopped runs on, and may still answer.
-      const isSettled = status !== "stopped" && !("root" in this.logic);
-      hooks.reviewReplies?.(
-        this,
-        isSettled ? [context, this.options.input] : context,
-      );
-    }
-  } finally {
-    stepping.ref = outer;
-    endStep(hasSucceeded, ref.system);
-    stopwatch?.end(begun!, ref, event);
-    if (recorded) recorder!.after(recorded, before as AnyState);
-  }
-}
-
-function limitedStep(this: Actor, event: Event): void {
-  const { mailbox } = this, last = mailbox._last;
-  step.call(this, event);
-  if (!mailbox._current?.next) mailbox.refills &&= 0;
-  else if (mailbox._last !== last) countRefill(this, event, last);
-}
-
-function countRefill(actor: Actor, event: Event, last: Queued | null): void {
-  const { mailbox } = actor, { refills = 0 } = mailbox;
-  // The first step also counts what was sent before the actor started.
-  const burst = mailbox.burst = refills
-    ? Math.max(mailbox.burst!, numberAfter(last ?? mailbox._current!))
-    : numberAfter(mailbox._current!);
-  const count = mailbox.refills = refills +
-    (event.error instanceof CycleError ? CHILD_CYCLE_STEPS : 1);
-  const allowed = limitOf(actor), waitingMax = allowed * WAITING_PER_STEP;
-  const limit = Math.max(allowed, burst * ROUNDS_PER_EVENT);
-  const waiting = mailbox._last!.place! - mailbox._current!.place!;
-  if (count > limit) {
-    fail(
-      actor,
-      event,
-      `took more than ${limit} steps in a row that led to further events for itself`,
-    );
-  } else if (waiting - burst > waitingMax) {
-    fail(
-      actor,
-      event,
-      `has more than ${waitingMax} events waiting that its own steps led to`,
-    );
-  }
-}
-
-function fail(actor: Actor, event: Event, excess: string): void {
-  const error = new CycleError(
-    `The actor ${actor.id} ${excess}, last for "${event.type}". ` +
-      "Look for a cycle of sendTo. If it needs more, set options: { maxIterations } in createMachine",
-  );
-  // As XState does when a step throws.
-  actor._snapshot = { ...actor._snapshot, status: "error", error };
-  actor._error(error);
-}
-
-/** Gives the later events their places, and returns how many they are. */
-function numberAfter(queued: Queued): number {
-  const start = queued.place ??= 0;
-  let count = 0;
-  for (let each = queued.next; each; each = each.next) {
-    each.place = start + ++count;
-  }
-  return count;
-}
-
-/** `maxIterations` only raises it, since a low one is meant for microsteps. Ancestors count, since only machines have the option. */
-function limitOf({ logic, _parent: parent }: Actor): number {
-  const own = logic.config?.options?.maxIterations ?? 0;
-  return Math.max(own, parent ? limitOf(parent) : ITERATIONS_MAX);
+/**
+ * For an actor of Rookery's own, which has none of the stages above. Returns its logic such that `around` wraps the steps for
+ * events whose type starts with `prefix`.
+ */
+export function steppingWithin(
+  around: (step: () => void) => void,
+  logic: Logic,
+  prefix = "",
+): Logic {
+  return Object.assign(Object.create(logic), {
+    start(snapshot: unknown, scope: { readonly self: Actor }): void {
+      const { mailbox } = scope.self, { _process: process } = mailbox;
+      mailbox._process = (event) =>
+        event.type.startsWith(prefix)
+          ? around(() => process(event))
+          : process(event);
+      logic.start?.(snapshot, scope);
+    },
+  });
 }

@@ -6,27 +6,26 @@
  * actor that ends for any reason takes its whole subtree with it, in reverse start order, before its parent is
  * notified.
  *
- * This replaces `_register` and `_unregister`, which every actor calls when it starts and ends, and `_set`, which
- * assigns system ids (XState 5.33.4; `tests/otp/xstate_contract*_test.ts` checks this).
- *
  * @module
  */
 import { Attached } from "./attached.ts";
 import { reporters } from "./per_process.ts";
 import { Lifecycle, type LifecycleNotification } from "./lifecycle.ts";
 import type { AnyRef, AnyState, Logic } from "./logic.ts";
-import {
-  isInCrash,
-  isInStep,
-  keepLastEvents,
-  muted,
-  noteCleared,
-} from "./mailbox.ts";
+import { isInCrash, isInStep, mute, noteCleared } from "./mailbox.ts";
 import { indexTimers, type TimerSystem } from "./timer_index.ts";
 import { requirePrivateMembers } from "./private_members.ts";
 import { asHost } from "./host_context.ts";
+import { findState, stateOf } from "./actor_state.ts";
+import {
+  hookTree,
+  runnerOf,
+  sharedSystemOf,
+  type TreeHooks,
+  treeHooksOf,
+} from "./system_hooks.ts";
 
-type System = AnyRef["system"];
+export { sharedSystemOf };
 
 /** The internals of an actor that its public type hides. */
 interface ActorInternals {
@@ -37,7 +36,6 @@ interface ActorInternals {
   readonly _processingStatus: number;
   readonly _snapshot?: AnyState;
   readonly options: { readonly input?: unknown };
-  _send(event: unknown): void;
   _stop(): void;
 }
 
@@ -46,9 +44,7 @@ const notStarted = 0, running = 1, ended = 2;
 
 interface SystemInternals extends TimerSystem {
   readonly _clock: { nowMs?(): number; wallMs?(): number };
-  _register(sessionId: string, ref: AnyRef): string;
   _unregister(ref: AnyRef): void;
-  _set(systemId: string, ref: AnyRef): void;
   _relay(source: AnyRef | undefined, target: AnyRef, event: unknown): void;
 }
 
@@ -57,47 +53,71 @@ interface EndEvent {
   readonly error?: unknown;
 }
 
-interface Adopted {
+/** The state of a system that is tracked. */
+class Tree implements TreeHooks {
   readonly lifecycle: Lifecycle;
-  /** Running actors in start order, by parent. The key of the root is its system. */
-  readonly children: WeakMap<AnyRef | System, Set<AnyRef>>;
+  /** Has the root while it runs. Each other actor is among the `children` of its parent. */
+  readonly roots = new Set<AnyRef>();
+  readonly isLost = isLost;
+
+  constructor({ _clock: clock }: SystemInternals) {
+    this.lifecycle = new Lifecycle(
+      () => clock.nowMs?.() ?? performance.now(),
+      () => clock.wallMs?.() ?? Date.now(),
+    );
+  }
+
+  track(ref: AnyRef): void {
+    const parent = parentOf(ref);
+    (parent ? stateOf(parent).children ??= new Set() : this.roots).add(ref);
+  }
+
+  started(ref: AnyRef): void {
+    this.track(ref);
+    this.lifecycle.record({ type: "started", path: pathOf(ref) }, ref);
+  }
+
+  ended(ref: AnyRef): void {
+    const parent = parentOf(ref);
+    // An actor that ends in the middle of a step gets here more than once.
+    if ((parent ? findState(parent)?.children : this.roots)?.delete(ref)) {
+      this.lifecycle.record(endEventOf(ref), ref);
+    }
+    dispose(ref);
+    if (!hasEndedInOrder(ref)) return reap(ref);
+    for (const child of childrenOf(ref).toReversed()) {
+      (child as unknown as ActorInternals)._stop();
+      freeSystemIds(child);
+    }
+  }
 }
 
-const adoptedSystems = new WeakMap<System, Adopted>();
-const disposers = new WeakMap<AnyRef, () => void>();
+function findTree(ref: AnyRef): Tree | undefined {
+  return treeHooksOf(ref) as Tree | undefined;
+}
 
 /**
  * Starts to track the system of an actor. Of the running actors, it includes those in the `children` of machines, as
  * well as `ref` and its ancestors.
  */
 export function adopt(ref: AnyRef): Lifecycle {
-  const system = sharedSystemOf(ref);
-  const known = adoptedSystems.get(system);
+  const known = findTree(ref);
   if (known) return known.lifecycle;
-
-  const internals = system as unknown as SystemInternals;
+  const system = sharedSystemOf(ref) as unknown as SystemInternals;
   requirePrivateMembers({ actor: ref, system });
-  const { _clock: clock } = internals;
-  const adopted: Adopted = {
-    lifecycle: new Lifecycle(
-      () => clock.nowMs?.() ?? performance.now(),
-      () => clock.wallMs?.() ?? Date.now(),
-    ),
-    children: new WeakMap(),
-  };
-  adoptedSystems.set(system, adopted);
-  hook(internals, adopted);
-  indexTimers(internals);
-  keepLastEvents(internals);
+  const tree = new Tree(system);
+  hookTree(ref, tree);
+  indexTimers(system);
   for (const each of [...heldBelow(rootOf(ref)), ...aboveOf(ref)]) {
-    if (isRunning(each)) track(adopted, each);
+    if (isRunning(each)) tree.track(each);
   }
-  return adopted.lifecycle;
+  return tree.lifecycle;
 }
 
-/** The system of the whole tree, also for an actor that has a view of it (`own_system.ts`). */
-export function sharedSystemOf({ system }: AnyRef): System {
-  return (system as { readonly shared?: System }).shared ?? system;
+/** The hooks of the actor's system, which is tracked from now on. */
+export function treeOf(ref: AnyRef): TreeHooks {
+  adopt(ref);
+  return findTree(ref)!;
 }
 
 /** Returns the history of starts, stops, crashes and restarts in the actor system to which `ref` belongs. */
@@ -186,7 +206,7 @@ export function childPath(parent: AnyRef, id: string): string {
 
 /** Advanced. The actor's running children, in start order. */
 export function childrenOf(ref: AnyRef): readonly AnyRef[] {
-  return [...adoptedSystems.get(sharedSystemOf(ref))?.children.get(ref) ?? []];
+  return [...findState(ref)?.children ?? []];
 }
 
 /** Whether XState's event about an ended actor refers to this one, and not to an earlier one with the same name. */
@@ -204,7 +224,7 @@ export function relay(source: AnyRef, target: AnyRef, event: unknown): void {
 
 /** Calls `dispose` once, as soon as `ref` ends, even in the middle of one of its steps. */
 export function onTermination(ref: AnyRef, dispose: () => void): void {
-  disposers.set(ref, dispose);
+  stateOf(ref).disposer = dispose;
 }
 
 /**
@@ -212,10 +232,11 @@ export function onTermination(ref: AnyRef, dispose: () => void): void {
  * siblings can still be stopped.
  */
 export function dispose(ref: AnyRef): void {
-  const disposer = disposers.get(ref);
-  disposers.delete(ref);
+  const state = findState(ref), disposer = state?.disposer;
+  if (!disposer) return;
+  state.disposer = undefined;
   try {
-    if (disposer) asHost(ref, disposer);
+    asHost(ref, disposer);
   } catch (error) {
     reportLate(ref, error);
   }
@@ -227,18 +248,18 @@ export const lateErrors: Attached<{ failedLate(error: unknown): void }> =
 
 /** Records an error of an actor that has ended as a crash. */
 export function reportLate(ref: AnyRef, error: unknown): void {
-  const listener = lateErrors.get(ref.system);
-  if (listener) return listener.failedLate(error);
+  const runner = lateErrors.get(ref.system) ?? runnerOf(ref);
+  if (runner?.failedLate) return runner.failedLate(error);
   adopt(ref).record({ type: "crashed", path: pathOf(ref), error }, ref);
 }
 
 /** Reports an error that doesn't end its actor. Returns false outside Rookery. */
 export function reportSurvived(ref: AnyRef, error: Error): boolean {
-  const listener = lateErrors.get(ref.system);
-  const adopted = adoptedSystems.get(sharedSystemOf(ref));
-  if (listener) listener.failedLate(error);
-  else adopted?.lifecycle.listenerFailed(error);
-  return !!(listener ?? adopted);
+  const runner = lateErrors.get(ref.system) ?? runnerOf(ref),
+    tree = findTree(ref);
+  if (runner?.failedLate) runner.failedLate(error);
+  else tree?.lifecycle.listenerFailed(error);
+  return !!(runner?.failedLate ?? tree);
 }
 
 reporters.push(reportSurvived);
@@ -263,8 +284,7 @@ export function terminate(ref: AnyRef): void {
   // XState keeps the actor registered if it is in the middle of a step or never started. Its successor needs the system
   // id.
   (ref.system as unknown as SystemInternals)._unregister(ref);
-  const adopted = adoptedSystems.get(sharedSystemOf(ref));
-  if (adopted) untrack(adopted, ref);
+  findTree(ref)?.ended(ref);
 }
 
 /** Advanced. Ends the descendants of `ref`, newest first, but not `ref` itself. */
@@ -275,33 +295,12 @@ export function reap(ref: AnyRef): void {
 /** Like `reap`. As in XState, a spawned actor or its descendant ignores what its children send meanwhile. */
 function reapMuted(ref: AnyRef): void {
   if (ref.system === sharedSystemOf(ref)) return reap(ref);
-  const actor = ref as unknown as ActorInternals;
-  const { _send: send } = actor;
-  actor._send = muted;
+  const unmute = mute(ref);
   try {
     reap(ref);
   } finally {
-    actor._send = send;
+    unmute();
   }
-}
-
-function hook(system: SystemInternals, adopted: Adopted): void {
-  const { _register: register, _unregister: unregister, _set: set } = system;
-  system._register = (sessionId, ref) => {
-    track(adopted, ref);
-    adopted.lifecycle.record({ type: "started", path: pathOf(ref) }, ref);
-    return register(sessionId, ref);
-  };
-  system._unregister = (ref) => {
-    unregister(ref);
-    // `stopChild` calls this early, to free the system id. The child still receives its parent's last event.
-    if (statusOf(ref) !== running) untrack(adopted, ref);
-  };
-  system._set = (systemId, ref) => {
-    const holder = (system as unknown as System).get(systemId);
-    if (holder && isLost(holder)) unregister(holder);
-    set(systemId, ref);
-  };
 }
 
 /** The actor and its ancestors, up to the root. */
@@ -317,26 +316,6 @@ function* heldBelow(ref: AnyRef): Generator<AnyRef, void, void> {
     if (!child || parentOf(child) !== ref) continue;
     yield child;
     yield* heldBelow(child);
-  }
-}
-
-function track({ children }: Adopted, ref: AnyRef): void {
-  const holder = parentOf(ref) ?? ref.system;
-  const siblings = children.get(holder);
-  if (siblings) siblings.add(ref);
-  else children.set(holder, new Set([ref]));
-}
-
-function untrack({ children, lifecycle }: Adopted, ref: AnyRef): void {
-  // An actor that ends in the middle of a step gets here more than once.
-  if (children.get(parentOf(ref) ?? ref.system)?.delete(ref)) {
-    lifecycle.record(endEventOf(ref), ref);
-  }
-  dispose(ref);
-  if (!hasEndedInOrder(ref)) return reap(ref);
-  for (const child of childrenOf(ref).toReversed()) {
-    (child as unknown as ActorInternals)._stop();
-    freeSystemIds(child);
   }
 }
 

@@ -2,12 +2,12 @@
  * Measures the steps that timers start, such as sweeps, rounds and retries. A sweep may send an event to every member
  * and handles all of them within the same step. Nothing else runs during that time.
  *
- * Replaces `_relay`, through which XState 5.33.4 delivers a delayed event named `xstate.after.<delay>.<state>`.
+ * XState 5.33.4 names such an event `xstate.after.<delay>.<state>`.
  *
  * @module
  */
 import type { AnyRef } from "./logic.ts";
-import { pathOf, sharedSystemOf } from "./system.ts";
+import { pathOf, treeOf } from "./system.ts";
 
 /** Advanced. Reports how long an actor took to handle a delayed (`after`) transition. */
 export interface TimerStep {
@@ -17,18 +17,6 @@ export interface TimerStep {
   readonly delay: string;
   /** How long the actor took to handle the timer's event, in ms. */
   readonly durationMs: number;
-}
-
-interface Relaying {
-  _relay(
-    source: AnyRef | undefined,
-    target: AnyRef,
-    event: { readonly type: string },
-  ): void;
-}
-
-interface Scheduling {
-  readonly scheduler: { schedule(...given: unknown[]): void };
 }
 
 /** Prefix of the events for `after`. */
@@ -44,30 +32,23 @@ export function onTimerSteps(
   nowMs: () => number,
   listener: (step: TimerStep) => void,
 ): void {
-  const system = sharedSystemOf(ref) as unknown as Relaying;
-  const { _relay: relay } = system;
-  system._relay = (source, target, event) => {
-    // Only timers and the actor itself send to itself, so that all other events take no extra time.
-    if (source !== target || !event.type.startsWith(prefix)) {
-      return relay(source, target, event);
-    }
+  treeOf(ref).aroundOwnEvent = (target, event, deliver) => {
+    if (!event.type.startsWith(prefix)) return deliver();
     const beganAtMs = nowMs();
     // Read before the step, since an actor that ends in it may have no parent afterwards.
     const path = pathOf(target);
-    relay(source, target, event);
+    deliver();
     const durationMs = Math.max(0, nowMs() - beganAtMs);
     listener({ path, delay: delayOf(event.type), durationMs });
   };
 }
 
-/** Lets `around` set each timer in the system of `ref`, which decides the asynchronous context of its step. */
+/** Lets `around` set each timer in the system of `ref`, which decides the trace of its step. */
 export function setTimersWithin(
   ref: AnyRef,
   around: (set: () => void) => void,
 ): void {
-  const { scheduler } = sharedSystemOf(ref) as unknown as Scheduling;
-  const { schedule } = scheduler;
-  scheduler.schedule = (...given) => around(() => schedule(...given));
+  treeOf(ref).aroundSchedule = around;
 }
 
 /** The delay in the name of an event for `after`, as in `TimerStep`; undefined for other events. */

@@ -4,8 +4,8 @@
  * @module
  */
 import type { AnyRef } from "./logic.ts";
-import { scheduledOf } from "./timer_index.ts";
 import { delayNameOf } from "./timer_steps.ts";
+import { findState } from "./actor_state.ts";
 
 /** Advanced. A running timer. */
 export interface WaitingTimer {
@@ -24,7 +24,7 @@ export interface WaitingTimer {
  */
 export function timersOf(ref: AnyRef): readonly WaitingTimer[] {
   return Array.from(
-    scheduledOf(ref),
+    findState(ref)?.timers?.values() ?? [],
     ({ event: { type }, startedAt, delay }) => ({
       name: delayNameOf(type) ?? type,
       atMs: startedAt + delay,

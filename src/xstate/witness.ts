@@ -126,18 +126,6 @@ export function timed<Result>(
   }
 }
 
-/** Shows the witness what the named actors of a tree send, also after a delay. */
-export function watchSends(root: AnyRef): void {
-  const system = root.system as unknown as {
-    _relay(source: AnyRef, target: object, event: unknown): void;
-  };
-  const { _relay: relay } = system;
-  system._relay = (source, target, event) => {
-    recorderOf(source)?.relayed(source, target, event, false);
-    relay(source, target, event);
-  };
-}
-
 export function witnessOf(ref: AnyRef): Witness | undefined {
   const system = ref.system as unknown as { readonly _clock: object };
   const witness = witnesses.get(system) ?? witnesses.get(system._clock);

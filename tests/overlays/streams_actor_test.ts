@@ -4,7 +4,7 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { onInspection } from "../../src/xstate/inspection.ts";
+import { onInspection } from "../../src/xstate/system_hooks.ts";
 import { crash } from "../../src/otp/mod.ts";
 import { SimClient } from "../support/overlay_client_sim.ts";
 import {

@@ -20,7 +20,8 @@ import {
   postponeTransition,
   type Transition,
 } from "../../xstate/postpone/transition.ts";
-import { postponesOf, taking } from "../../xstate/postpone/selection.ts";
+import { postponesOf } from "../../xstate/postpone/selection.ts";
+import { taking } from "../../xstate/machine_hooks.ts";
 
 /** An action as `transition()` returns it. */
 interface Action {

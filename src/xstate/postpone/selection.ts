@@ -178,20 +178,3 @@ export class PayloadWatch implements ProxyHandler<Event> {
     return Reflect.getOwnPropertyDescriptor(event, key);
   }
 }
-
-/** Runs `step` such that its event takes exactly these transitions. No other region sees the event (XState 5.33.4). */
-export function taking(
-  transitions: readonly Transition[],
-  { machine }: MachineSnapshot,
-  step: () => void,
-): void {
-  const { getTransitionData: usual } = machine;
-  const restore = (): unknown => machine.getTransitionData = usual;
-  // Events that the step raises select their transitions as usual.
-  machine.getTransitionData = () => (restore(), transitions);
-  try {
-    step();
-  } finally {
-    restore();
-  }
-}

@@ -1,7 +1,7 @@
 /**
  * The steps of a machine with `postpone`. No other machine runs any of this.
  *
- * This replaces the actor's `_process` and `_stopProcedure` (XState 5.33.4).
+ * This replaces the actor's `_stopProcedure` (XState 5.33.4).
  *
  * @module
  */
@@ -13,11 +13,13 @@ import {
   type Event,
   type MachineSnapshot,
   postponesByName,
-  taking,
 } from "./selection.ts";
 import { withoutReply } from "../requests.ts";
 import { stepping } from "../stray_promises.ts";
 import { recorderOf } from "../witness.ts";
+import { stateOf } from "../actor_state.ts";
+import { selectingWith, taking } from "../machine_hooks.ts";
+import { limitedStep } from "../steps.ts";
 
 interface Queued {
   value: Event;
@@ -36,23 +38,22 @@ interface Actor extends Machine {
   };
   readonly mailbox: {
     readonly _current: Queued | null;
-    _process(event: Event): void;
   };
-  _process(event: Event): void;
   _stopProcedure(): unknown;
 }
 
 /** The type and the id of the timer that ends a pause between moves, and the length of that pause in ms. */
 const RESUME = "rookery.postponed", RESUME_MS = 100;
 
-/** Makes a machine put its postponed events into `events`. Call it after `watchSteps`; further calls do nothing. */
+/** Makes a machine put its postponed events into `events`. Further calls do nothing. */
 export function watchPostponed(ref: object, events: PostponedEvents): void {
   const actor = ref as Actor, { isStepwise } = events.host;
-  if (Object.hasOwn(actor, "_stopProcedure")) return;
+  const state = stateOf(ref);
+  if (state.postponing) return;
   watchRaised(actor.logic.root.machine);
-  const { _process: process, _stopProcedure: stop } = actor;
+  const { _stopProcedure: stop } = actor;
   const step = (event: Event, isMove = false): void => {
-    process.call(actor, event);
+    limitedStep(ref as never, event);
     events.stepped(actor, isMove);
   };
   const stepped = (event: Event): void => {
@@ -69,7 +70,7 @@ export function watchPostponed(ref: object, events: PostponedEvents): void {
     step(event);
     stepped(event);
   };
-  actor._process = actor.mailbox._process = (event) => {
+  state.postponing = (event) => {
     const { due } = events;
     if (due?.postponed.machine === actor) {
       events.due = undefined;
@@ -90,26 +91,18 @@ export function watchPostponed(ref: object, events: PostponedEvents): void {
 
 /** Gives a raised event no transitions if a state postpones it, even if an outer state has one. `holdRaised` then takes it. */
 function watchRaised(machine: MachineSnapshot["machine"]): void {
-  if (Object.hasOwn(machine, "getTransitionData")) return;
-  const select = machine.getTransitionData.bind(machine);
-  machine.getTransitionData = (snapshot, event) => {
+  selectingWith(machine, (snapshot, event, select) => {
     const actor = stepping.ref as Actor | undefined;
     const isRaised = !isAsking() && actor?.logic.root?.machine === machine &&
       (snapshot !== actor._snapshot || event !== actor.mailbox._current?.value);
     return isRaised && postponesByName(snapshot as MachineSnapshot, event)
       ? []
       : select(snapshot, event);
-  };
+  });
 }
 
-/** Tells `events` of the delayed events of a named actor's machines. Keys have timers of their own, which do the same. */
-export function watchDelays(events: PostponedEvents): void {
-  const { scheduler } = (events.root as Actor).system, { schedule } = scheduler;
-  scheduler.schedule = (source, target, event, ...rest) => {
-    if (source === target) events.delays(event);
-    schedule(source, target, event, ...rest);
-  };
-}
+/** Does nothing, since `system_hooks.ts` notes delayed events. */
+export function watchDelays(_events: PostponedEvents): void {}
 
 /** As one of the machine's own timers, this moves and is stored with the actor. */
 function resumeLater(actor: Actor): void {

@@ -1,0 +1,320 @@
+/**
+ * Replaces the functions of XState's systems, once for each system, and asks its runner and its tree in a fixed order
+ * (XState 5.33.4; `tests/otp/xstate_contract*_test.ts` checks this).
+ *
+ * A node's tree has a system. A key has a system of its own, with a runner. A spawned actor has a runner and a _view_ of the
+ * tree's system: an object with its own system ids, which passes everything else on. Its descendants inherit that view.
+ *
+ * @module
+ */
+import { findState } from "./actor_state.ts";
+import { Attached } from "./attached.ts";
+import type { Inspected, InspectionListener } from "./inspection.ts";
+import type { AnyRef } from "./logic.ts";
+import {
+  hasCrashed,
+  noteCleared,
+  noteLastEvent,
+  noteTrigger,
+} from "./mailbox.ts";
+import { followMicrosteps } from "./microsteps.ts";
+import type { Delivery, Event, Runner, Timers } from "./runner.ts";
+import { QUEUE } from "./step_hooks.ts";
+import { recorderOf } from "./witness.ts";
+
+/** What a supervision tree learns of its system. */
+export interface TreeHooks {
+  started(ref: AnyRef): void;
+  ended(ref: AnyRef): void;
+  /** Whether the actor will never start, so that another may take its system id. */
+  isLost(ref: AnyRef): boolean;
+  /** Surrounds the delivery of an event that an actor or its timer sends to the actor itself. */
+  aroundOwnEvent?: (ref: AnyRef, event: Event, deliver: () => void) => void;
+  /** Surrounds the setting of a timer, which decides the trace of its step. */
+  aroundSchedule?: (schedule: () => void) => void;
+}
+
+/** The system ids of a view. */
+export interface OwnIds {
+  get(id: string): AnyRef | undefined;
+  getAll(): Record<string, AnyRef>;
+  /** Returns false if the id belongs to the tree. */
+  set(id: string, ref: AnyRef): boolean;
+  delete(ref: AnyRef): void;
+}
+
+/** The functions that the hooks call in the end: XState's own, or for a view those of the tree. */
+interface Base {
+  readonly scheduler: Timers<AnyRef>;
+  _relay(source: AnyRef | undefined, target: AnyRef, event: Event): void;
+  _register(sessionId: string, ref: AnyRef): string;
+  _unregister(ref: AnyRef): void;
+  _set(id: string, ref: AnyRef): void;
+  _sendInspectionEvent: InspectionListener;
+}
+
+const HOOKS: unique symbol = Symbol.for("rookery.hooks");
+
+interface System extends Base {
+  [HOOKS]: Hooks;
+  [QUEUE]?: { delays(event: Event): void };
+  /** Only in a view. */
+  shared?: System;
+  scheduler: Timers<AnyRef>;
+  get(id: string): AnyRef | undefined;
+  getAll?(): Record<string, AnyRef>;
+  inspect(observer: unknown): unknown;
+}
+
+interface Actor {
+  system: System;
+  readonly _actorScope: { system: System };
+  readonly _processingStatus: number;
+}
+
+/** The value of `_processingStatus` from an actor's start until its end. */
+const RUNNING = 1;
+
+/** The state of one system. It is also its scheduler. */
+class Hooks implements Timers<AnyRef>, Delivery<AnyRef> {
+  readonly base: Base;
+  /** Only in a view. */
+  readonly ids: OwnIds | undefined;
+  tree: TreeHooks | undefined;
+  runner: Runner | undefined;
+  /** Gets each new actor of a runner. */
+  prepare: ((ref: AnyRef, runner: Runner) => void) | undefined;
+  /** False while only Rookery observes the system, since XState would copy each inspection event for that. */
+  isObserved = true;
+
+  constructor(base: Base, ids: OwnIds | undefined) {
+    this.base = base;
+    this.ids = ids;
+  }
+
+  deliver(source: AnyRef | undefined, given: AnyRef, event: Event): void {
+    const { base, runner, tree } = this;
+    const target = runner?.targetOf?.(given) as AnyRef | undefined ?? given;
+    if (source === target && tree?.aroundOwnEvent) {
+      const deliver = base._relay.bind(base, source, target, event);
+      tree.aroundOwnEvent(target, event, deliver);
+    } else base._relay(source, target, event);
+  }
+
+  schedule(
+    source: AnyRef,
+    given: AnyRef,
+    event: Event,
+    delayMs: number,
+    id?: string,
+  ): void {
+    const { base: { scheduler }, runner, tree } = this;
+    if (source === given) systemOf(source)[QUEUE]?.delays(event);
+    if (runner?.timers) {
+      return runner.timers.schedule(source, given, event, delayMs, id);
+    }
+    const target = runner?.targetOf?.(given) as AnyRef | undefined ?? given;
+    const schedule = (): void =>
+      scheduler.schedule(source, target, event, delayMs, id);
+    if (tree?.aroundSchedule) tree.aroundSchedule(schedule);
+    else schedule();
+  }
+
+  cancel(source: AnyRef, id: string): void {
+    (this.runner?.timers ?? this.base.scheduler).cancel(source, id);
+  }
+
+  /** XState calls this as an actor ends, just before it clears the mailbox that has the event of a crash. */
+  cancelAll(ref: AnyRef): void {
+    const { base, ids, runner, tree } = this;
+    if (ids) return base.scheduler.cancelAll(ref);
+    if (runner?.effects?.areStored) noteTrigger(ref);
+    else noteLastEvent(ref);
+    if (tree && hasCrashed(ref)) noteCleared(ref);
+    if (runner?.timers) return runner.timers.cancelAll(ref);
+    // XState would search all timers of the tree.
+    for (const id of [...findState(ref)?.timers?.keys() ?? []]) {
+      this.cancel(ref, id);
+    }
+  }
+}
+
+function _relay(
+  this: System,
+  source: AnyRef | undefined,
+  target: AnyRef,
+  event: Event,
+): void {
+  const hooks = this[HOOKS], { runner } = hooks;
+  if (runner?.intercepts?.(source, target, event)) return;
+  // The tree records the events of a view, because its timers send them too.
+  if (!hooks.ids) {
+    recorderOf(source)?.relayed(source!, target, event, !!runner?.effects);
+  }
+  if (runner?.relay) runner.relay(source, target, event, hooks);
+  else hooks.deliver(source, target, event);
+}
+
+function _register(this: System, sessionId: string, ref: AnyRef): string {
+  const { base, tree } = this[HOOKS];
+  tree?.started(ref);
+  return base._register(sessionId, ref);
+}
+
+function _unregister(this: System, ref: AnyRef): void {
+  const { base, ids, runner, tree } = this[HOOKS];
+  ids?.delete(ref);
+  base._unregister(ref);
+  // `stopChild` calls this early, to free the system id. The child still receives its parent's last event.
+  if ((ref as unknown as Actor)._processingStatus === RUNNING) return;
+  runner?.ended?.(ref);
+  tree?.ended(ref);
+}
+
+function _set(this: System, id: string, ref: AnyRef): void {
+  const { base, ids, tree } = this[HOOKS];
+  if (ids?.set(id, ref)) return;
+  const holder = tree && this.get(id);
+  if (holder && tree.isLost(holder)) base._unregister(holder);
+  base._set(id, ref);
+}
+
+function _sendInspectionEvent(this: System, event: Inspected): void {
+  const { base, prepare, runner, isObserved } = this[HOOKS];
+  // The constructor of each actor sends it, before the actor's first snapshot.
+  const isNew = event.type === "@xstate.actor";
+  if (isNew) prepare!(event.actorRef, runner!);
+  else followMicrosteps(event);
+  if (isNew || isObserved) base._sendInspectionEvent(event);
+}
+
+function systemOf(ref: object): System {
+  return (ref as Actor).system;
+}
+
+function hook(system: System, base: Base, ids?: OwnIds): Hooks {
+  const hooks = system[HOOKS] = system.scheduler = new Hooks(base, ids);
+  system._relay = _relay;
+  system._register = _register;
+  system._unregister = _unregister;
+  system._set = _set;
+  return hooks;
+}
+
+function hooksOf(system: System): Hooks {
+  return system[HOOKS] ?? hook(system, {
+    scheduler: system.scheduler,
+    _relay: system._relay,
+    _register: system._register,
+    _unregister: system._unregister,
+    _set: system._set,
+    _sendInspectionEvent: system._sendInspectionEvent,
+  });
+}
+
+/** The system of the whole tree, also for an actor that has a view of it. */
+export function sharedSystemOf({ system }: AnyRef): AnyRef["system"] {
+  return (system as { readonly shared?: typeof system }).shared ?? system;
+}
+
+export function hookTree(ref: AnyRef, tree: TreeHooks): void {
+  const system = sharedSystemOf(ref) as unknown as System;
+  hooksOf(system).tree = tree;
+  // A key that is being restored wraps it, and calls it as a function.
+  system._relay = _relay.bind(system);
+}
+
+export function treeHooksOf(ref: AnyRef): TreeHooks | undefined {
+  return (sharedSystemOf(ref) as Partial<System>)[HOOKS]?.tree;
+}
+
+/** Gives the system of `root` to a runner. With `ids`, the actor gets a view of its tree's system for that. */
+export function hookRunner(
+  root: AnyRef,
+  runner: Runner,
+  prepare: NonNullable<Hooks["prepare"]>,
+  ids: OwnIds | undefined,
+): void {
+  const system = ids ? viewFor(root as never, ids) : systemOf(root);
+  const hooks = hooksOf(system), { effects } = runner;
+  hooks.runner = runner;
+  hooks.prepare = prepare;
+  system._sendInspectionEvent = _sendInspectionEvent;
+  if (!effects) return;
+  hooks.isObserved = false;
+  // The observers of a durable actor would see steps that are never stored.
+  if (effects.areStored) return;
+  const { inspect } = system;
+  system.inspect = (observer) => (hooks.isObserved = true, inspect(observer));
+}
+
+export function runnerOf(ref: AnyRef): Runner | undefined {
+  return (ref.system as Partial<System>)[HOOKS]?.runner;
+}
+
+function viewFor(actor: Actor, ids: OwnIds): System {
+  const shared = actor.system, view: System = Object.create(shared);
+  view.shared = shared;
+  view.get = ids.get;
+  view.getAll = ids.getAll;
+  hook(view, shared, ids);
+  return actor.system = actor._actorScope.system = view;
+}
+
+/** Replaces `system.get`. Returns a function that undoes this. */
+export function replaceLookup(
+  system: object,
+  get: (id: string) => unknown,
+): () => void {
+  const own = system as { get(id: string): unknown }, former = own.get;
+  own.get = get;
+  return () => void (own.get = former);
+}
+
+interface Inspection {
+  /** Replaced when it changes, since that can happen during a call. */
+  listeners: readonly InspectionListener[];
+  remove(): void;
+}
+
+const inspections = new Attached<Inspection | undefined>();
+
+/**
+ * Advanced. Calls `listener` for each XState inspection event in the actor system to which `ref` belongs, before the hooks
+ * above. Returns a function that removes the listener. Without listeners, the system of another program is as it was.
+ *
+ * XState's `system.inspect` copies each event, which takes a tenth of the time of a small step. This passes the original
+ * event, which listeners must not change.
+ */
+export function onInspection(
+  ref: AnyRef,
+  listener: InspectionListener,
+): () => void {
+  const system = sharedSystemOf(ref) as unknown as System;
+  const inspection = inspections.get(system) ?? inspect(system);
+  inspection.listeners = [...inspection.listeners, listener];
+  return () => {
+    inspection.listeners = inspection.listeners.filter((it) => it !== listener);
+    if (inspection.listeners.length === 0) inspection.remove();
+  };
+}
+
+function inspect(system: System): Inspection {
+  const { _sendInspectionEvent: original } = system;
+  const hooked: InspectionListener = (event) => {
+    for (const listener of inspection.listeners) listener(event);
+    original.call(system, event);
+  };
+  system._sendInspectionEvent = hooked;
+  const inspection: Inspection = {
+    listeners: [],
+    remove(): void {
+      // Other code may have replaced the function since, and still calls this one.
+      if (system._sendInspectionEvent !== hooked) return;
+      system._sendInspectionEvent = original;
+      inspections.set(system, undefined);
+    },
+  };
+  inspections.set(system, inspection);
+  return inspection;
+}
