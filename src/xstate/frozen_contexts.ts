@@ -1,60 +1,50 @@
 /**
  * Applies the option `freeze` to an actor and its descendants, and explains the errors that it causes.
  *
- * This replaces the actors' `update`, which gets each new snapshot before observers do, and `_error`.
+ * This replaces the actors' `update`, which gets each new snapshot before observers do.
  *
  * @module
  */
+import { type ActorState, findState, stateOf } from "./actor_state.ts";
 
-/** Freezes a context. It also gets the context before that one, if there is any. */
-type Freeze = (context: unknown, before?: unknown) => void;
-
-const FREEZE = Symbol("freeze");
+type Freeze = NonNullable<ActorState["freeze"]>;
 
 interface Actor {
-  [FREEZE]?: Freeze;
   readonly logic: object;
   readonly _parent?: Actor;
+  update(next: Actor["_snapshot"], event: unknown): void;
   readonly _snapshot: { readonly context?: unknown };
 }
 
 /** Passes each context of an actor and its child machines to `freeze`. Call it before the actor starts or has children. */
 export function freezeAfterSteps(ref: object, freeze: Freeze): void {
-  Object.assign(ref, { [FREEZE]: freeze, update });
-  explainCrashes(ref);
+  stateOf(ref).freeze = freeze;
+  (ref as Actor).update = update;
 }
 
 /** Call it for each new child. Only machines are frozen: the context of other logic may belong to a library. */
 export function inheritFreezing(ref: object): void {
-  const child = ref as Actor, freeze = child._parent?.[FREEZE];
-  if (!freeze) return;
-  if ("root" in child.logic) freezeAfterSteps(ref, freeze);
-  else explainCrashes(ref);
+  const child = ref as Actor, freeze = freezeOf(child._parent);
+  if (freeze && "root" in child.logic) freezeAfterSteps(ref, freeze);
 }
 
 /** Whether the option applies to this actor's contexts. */
 export function hasFrozenContexts(ref: object): boolean {
-  return FREEZE in ref;
+  return freezeOf(ref) !== undefined;
 }
 
 /** Call it after giving an actor a context without a step. */
 export function contextRestored(ref: object): void {
-  (ref as Actor)[FREEZE]?.((ref as Actor)._snapshot.context);
+  freezeOf(ref)?.((ref as Actor)._snapshot.context);
 }
 
 function update(this: Actor, next: Actor["_snapshot"], event: unknown): void {
-  this[FREEZE]!(next.context, this._snapshot.context);
+  freezeOf(this)!(next.context, this._snapshot.context);
   this.constructor.prototype.update.call(this, next, event);
 }
 
-/** The `_error` of `refusals.ts` explains them too. */
-function explainCrashes(ref: object): void {
-  if (!Object.hasOwn(ref, "_error")) Object.assign(ref, { _error: fail });
-}
-
-function fail(this: Actor, error: unknown): void {
-  explainFrozenWrite(this, error);
-  this.constructor.prototype._error.call(this, error);
+function freezeOf(ref: object | undefined): Freeze | undefined {
+  return ref && findState(ref)?.freeze;
 }
 
 /** How V8 and JavaScriptCore describe a write to a frozen object. */
@@ -71,7 +61,7 @@ export const FREEZE_ADVICE =
 export function explainFrozenWrite(ref: unknown, error: unknown): void {
   const actor = ref as Actor | undefined;
   // Work, such as a promise, gets frozen data from its parent.
-  if (!actor?.[FREEZE] && !actor?._parent?.[FREEZE]) return;
+  if (!freezeOf(actor) && !freezeOf(actor?._parent)) return;
   // Reading the descriptor runs no getter of the program.
   const message = error instanceof Error &&
     Object.getOwnPropertyDescriptor(error, "message")?.value;

@@ -4,9 +4,7 @@
  * @module
  */
 export {
-  allowObservers,
   hookChild as watchChild,
   hookRoot as watchRoot,
   refuseStop,
-  runsAction,
 } from "./actor_hooks.ts";

@@ -1,12 +1,11 @@
 /**
  * Undoes the step of a machine whose action `reply` has thrown. The root of a saved or durable actor undoes any step itself.
  *
- * XState replaces the snapshot only after a step, and defers what that sends, emits, starts and stops. This replaces the
- * actors' `_error`, which gets what a step has thrown (XState 5.33.4).
+ * XState replaces the snapshot only after a step, and defers what that sends, emits, starts and stops.  So its
+ * `_error`, which gets what a step has thrown, can still take the step back (XState 5.33.4).
  *
  * @module
  */
-import { explainFrozenWrite } from "./frozen_contexts.ts";
 import type { AnyRef } from "./logic.ts";
 import { resetMicrosteps } from "./microsteps.ts";
 import { reportBug, reportUnheard, takeRefusal } from "./reply_hooks.ts";
@@ -15,6 +14,7 @@ import { beginStep, endStep, onStepEnd } from "./step_ends.ts";
 import { hooks } from "./step_hooks.ts";
 import { systemIdOf } from "./system.ts";
 import { isBug } from "./triggers.ts";
+import { stateOf } from "./actor_state.ts";
 
 interface Actor {
   readonly system: {
@@ -31,7 +31,8 @@ interface Actor {
 const NEW = 0, RUNNING = 1;
 
 export function watchRefusals(ref: object): void {
-  const actor = Object.assign(ref as Actor, { _error: fail });
+  const actor = ref as Actor;
+  stateOf(ref).undoRefusal = undo;
   // A child takes its `systemId` before the step that would start it has succeeded.
   onStepEnd((hasSucceeded) => {
     if (hasSucceeded || actor._processingStatus !== NEW) return;
@@ -41,29 +42,27 @@ export function watchRefusals(ref: object): void {
 
 hooks.watchRefusals = watchRefusals;
 
-function fail(this: Actor, error: unknown): void {
-  explainFrozenWrite(this, error);
+function undo(actor: Actor, error: unknown): boolean {
   const refusal = takeRefusal(error);
   // The first step has no snapshot to return to.
-  const isUndone = refusal?.self === this && refusal.before !== undefined;
-  if (!isUndone || this._processingStatus !== RUNNING) {
-    return this.constructor.prototype._error.call(this, error);
-  }
-  this._snapshot = refusal.before;
-  this._deferred.length = 0;
-  resetMicrosteps(this as never);
+  const isUndone = refusal?.self === actor && refusal.before !== undefined;
+  if (!isUndone || actor._processingStatus !== RUNNING) return false;
+  actor._snapshot = refusal.before;
+  actor._deferred.length = 0;
+  resetMicrosteps(actor as never);
   // What remains of this step counts as a new one.
   endStep(false);
   beginStep();
-  restoreSystemIds(this);
+  restoreSystemIds(actor);
   // A raised event has no `reply`, but has undone the step of an event that may have one.
   const request = requestFor(refusal.to) ??
-    requestFor(this.mailbox._current?.value);
+    requestFor(actor.mailbox._current?.value);
   const to = refusal.to ?? request?.take();
   if (request?.hasCaller) request.fail!("error", error, isBug(error));
   else if (typeof to === "function") to(Promise.reject(error));
-  else if (!isBug(error)) reportUnheard(this as never, error);
-  reportBug(this, error);
+  else if (!isBug(error)) reportUnheard(actor as never, error);
+  reportBug(actor, error);
+  return true;
 }
 
 /** A step that stops a child frees its `systemId` at once, and those below it. */

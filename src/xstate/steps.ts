@@ -10,7 +10,7 @@
  * 5. XState. It reports each microstep (`microsteps.ts`), runs actions (`actor_hooks.ts`), and sends events and sets timers
  *    (`system_hooks.ts`). A new context may be frozen (`frozen_contexts.ts`), and a refusal undoes the step (`refusals.ts`).
  *
- * This replaces the actor's `_process`, `_initState` and `start` (XState 5.33.4; `tests/processes/machines_trial` checks this).
+ * This replaces the actor's `_process`, `_initState`, `start` and `_error` (XState 5.33.4; `tests/processes/machines_trial` checks this).
  *
  * @module
  */
@@ -30,6 +30,7 @@ import {
 import { asHost, hostContexts } from "./host_context.ts";
 import { type ActorState, STATE, stateOf } from "./actor_state.ts";
 import { type Actor as Cycling, checkCycle } from "./cycles.ts";
+import { explainFrozenWrite } from "./frozen_contexts.ts";
 
 interface Event {
   readonly type: string;
@@ -60,6 +61,7 @@ export function watchSteps(ref: object, endsCycles = true): void {
   actor._process = process;
   actor.mailbox._process = process.bind(actor);
   actor.start = start;
+  actor._error = fail;
 }
 
 function process(this: Actor, event: Event): void {
@@ -107,6 +109,13 @@ function step(actor: Actor, event: Event): void {
     stopwatch?.end(begun!, ref, event);
     if (recorded) recorder!.after(recorded, before as AnyState);
   }
+}
+
+/** Gets what a step has thrown. */
+function fail(this: Actor, error: unknown): void {
+  explainFrozenWrite(this, error);
+  if (this[STATE].undoRefusal?.(this as never, error)) return;
+  this.constructor.prototype._error.call(this, error);
 }
 
 /** How many actors are in the middle of their start, or of the effects of a step. */

@@ -101,9 +101,6 @@ function watchRaised(machine: MachineSnapshot["machine"]): void {
   });
 }
 
-/** Does nothing, since `system_hooks.ts` notes delayed events. */
-export function watchDelays(_events: PostponedEvents): void {}
-
 /** As one of the machine's own timers, this moves and is stored with the actor. */
 function resumeLater(actor: Actor): void {
   const { scheduler } = actor.system;
