@@ -215,13 +215,14 @@ Deno.test("the children of a successor reach it", async () => {
 });
 
 Deno.test("0.2.0 finds the event behind the mark of a descendant", () => {
-  const body = encodeInboxEvent("actor", "{}", 3);
+  const body = encodeInboxEvent("actor", "{}", { incarnation: 3 });
   assert.equal(body.slice(body.indexOf("\n") + 1), "{}");
   assert.deepEqual(decodeInboxEvent(body), {
     origin: "actor",
     event: "{}",
     trace: undefined,
     incarnation: 3,
+    atMs: undefined,
   });
   assert.equal(decodeInboxEvent("@trace\n!{}").incarnation, undefined);
 });

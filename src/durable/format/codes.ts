@@ -66,3 +66,6 @@ export function leaseIn(stamp: string): string {
 
 /** Default time limit of a call, in ms. It covers the time in which a vanished node is noticed. */
 export const ASK_MS = 10_000;
+
+/** A timer that is so late was missed in an outage, in ms. */
+export const MISSED_MS = 1_000;

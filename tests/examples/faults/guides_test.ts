@@ -276,11 +276,11 @@ Deno.test("keyed.md: a saved board keeps its notes through restarts", async () =
   }, { faults: ["redeploy"] });
 });
 
-Deno.test("reference/durable.md: the grace state honours a cancellation that came in time", async () => {
+Deno.test("reference/durable.md: a cancellation that came in time beats the deadline", async () => {
   const program = await load("reference/durable.md", {
-    heading: "Deadlines and outages",
+    heading: "The order of timers and events",
     until: "await sim.settle(first.actor",
-    edits: [["3_600_000", "5_000"]],
+    edits: [["3_600_000", "30_000"]],
     fakes: ["simulation"],
     result: "first",
   });
@@ -288,7 +288,7 @@ Deno.test("reference/durable.md: the grace state honours a cancellation that cam
     const cluster = await start(pairOf(program, () => ({ simulation })));
     await cluster.request(async (node) => {
       await node.actor("plan", "mia").create();
-      await node.actor("plan", "mia").enqueue({ type: "cancel", atMs: 0 });
+      await node.actor("plan", "mia").enqueue({ type: "cancel" });
     });
     await cluster.eventually(async ({ a }) => {
       assert.equal(
@@ -296,5 +296,5 @@ Deno.test("reference/durable.md: the grace state honours a cancellation that cam
         "cancelled",
       );
     });
-  }, { faultMs: 7_000 }); // One fault outlasts the trial, but three don't outlast the grace state.
+  }, { faultMs: 7_000 }); // Three faults don't delay the call of `enqueue` beyond the trial.
 });
