@@ -67,7 +67,7 @@ Deno.test("a broken connection reports exactly the events that weren't confirmed
     all.broadcast(add);
   };
   times(5, sendAll);
-  await sim.advanceAsync(100);
+  await sim.advanceAsync(300);
   world.cut();
   times(20, sendAll);
   front.disconnect(back.name);
@@ -108,6 +108,22 @@ for (const isCut of [false, true]) {
     front.actor("a").send(add);
     await sim.settle(front.stop());
     assert.deepEqual(drops, isCut ? { "a: unconfirmed": 1 } : {});
+  });
+}
+
+for (const doesStop of [false, true]) {
+  Deno.test(`a node ${doesStop ? "confirms at once when it stops" : "doesn't confirm at once, which could reset the connection of a script that exits"}`, async () => {
+    await using world = await setUp();
+    const { sim, back, front, drops } = world, actor = front.actor("a");
+    back.spawn("a", counter);
+    await sim.settle(actor.snapshot());
+    actor.send(add);
+    await sim.advanceAsync(20);
+    await sim.settle<unknown>(
+      doesStop ? back.stop() : back.disconnect(front.name),
+    );
+    await sim.advanceAsync(2_000);
+    assert.deepEqual(drops, doesStop ? {} : { "a: unconfirmed": 1 });
   });
 }
 
