@@ -8,7 +8,7 @@ import { SeededRandom } from "rookery/sim";
 import { assign, createMachine } from "xstate";
 import { Cluster, movingKinds, name, upTo } from "../postpone/cluster.ts";
 import { testStores } from "../postpone/stores.ts";
-import { someOf } from "../support/sim_scenario.ts";
+import { isFullRun } from "../support/sim_scenario.ts";
 import { failure, intercepted, lostAnswer } from "../support/store_link.ts";
 
 const add = (text: string) => ({ type: "add", text });
@@ -113,7 +113,7 @@ testStores(
   },
 );
 
-for (const size of someOf("a withdrawn edit", [0, 5_000])) {
+for (const size of isFullRun ? [0, 5_000] : [5_000]) {
   testStores(
     `an edit that was withdrawn while its page was offline counts as new, and one that was released doesn't (${size} characters)`,
     async (cluster) => {
