@@ -3,8 +3,4 @@
  *
  * @module
  */
-export {
-  hookChild as watchChild,
-  hookRoot as watchRoot,
-  refuseStop,
-} from "./actor_hooks.ts";
+export { refuseStop } from "./actor_hooks.ts";

@@ -24,6 +24,8 @@ export interface Runner<Ref = AnyRef> {
   readonly effects?: Effects<Ref>;
   /** Gets the machine, and then each descendant, before its first snapshot. */
   created?(ref: Ref): void;
+  /** Gets each microstep. If it throws, the step fails. */
+  microstep?(inspected: Event): void;
   /** Gets an actor that has ended, or that will never start. */
   ended?(ref: Ref): void;
   /** Gets the errors of actions and cleanups whose actor has ended. Default: the history of the actor's tree. */

@@ -17,7 +17,7 @@ import {
   noteLastEvent,
   noteTrigger,
 } from "./mailbox.ts";
-import { followMicrosteps } from "./microsteps.ts";
+import { followMicrosteps, resetMicrosteps } from "./microsteps.ts";
 import type { Delivery, Event, Runner, Timers } from "./runner.ts";
 import { QUEUE } from "./step_hooks.ts";
 import { recorderOf } from "./witness.ts";
@@ -28,8 +28,12 @@ export interface TreeHooks {
   ended(ref: AnyRef): void;
   /** Whether the actor will never start, so that another may take its system id. */
   isLost(ref: AnyRef): boolean;
-  /** Surrounds the delivery of an event that an actor or its timer sends to the actor itself. */
-  aroundOwnEvent?: (ref: AnyRef, event: Event, deliver: () => void) => void;
+  /** Passes an event that an actor or its timer sends to the actor itself on to `base`. */
+  relayOwnEvent?: (
+    ref: AnyRef,
+    event: Event,
+    base: Pick<Base, "_relay">,
+  ) => void;
   /** Surrounds the setting of a timer, which decides the trace of its step. */
   aroundSchedule?: (schedule: () => void) => void;
 }
@@ -95,9 +99,8 @@ class Hooks implements Timers<AnyRef>, Delivery<AnyRef> {
   deliver(source: AnyRef | undefined, given: AnyRef, event: Event): void {
     const { base, runner, tree } = this;
     const target = runner?.targetOf?.(given) as AnyRef | undefined ?? given;
-    if (source === target && tree?.aroundOwnEvent) {
-      const deliver = base._relay.bind(base, source, target, event);
-      tree.aroundOwnEvent(target, event, deliver);
+    if (source === target && tree?.relayOwnEvent) {
+      tree.relayOwnEvent(target, event, base);
     } else base._relay(source, target, event);
   }
 
@@ -181,11 +184,16 @@ function _set(this: System, id: string, ref: AnyRef): void {
 
 function _sendInspectionEvent(this: System, event: Inspected): void {
   const { base, prepare, runner, isObserved } = this[HOOKS];
+  const { type } = event;
   // The constructor of each actor sends it, before the actor's first snapshot.
-  const isNew = event.type === "@xstate.actor";
-  if (isNew) prepare!(event.actorRef, runner!);
-  else followMicrosteps(event);
-  if (isNew || isObserved) base._sendInspectionEvent(event);
+  if (type === "@xstate.actor") prepare!(event.actorRef, runner!);
+  else if (type === "@xstate.snapshot") {
+    resetMicrosteps(event.actorRef as never);
+  } else if (type === "@xstate.microstep") {
+    followMicrosteps(event);
+    runner!.microstep?.(event);
+  }
+  if (isObserved || type === "@xstate.actor") base._sendInspectionEvent(event);
 }
 
 function systemOf(ref: object): System {
@@ -218,10 +226,7 @@ export function sharedSystemOf({ system }: AnyRef): AnyRef["system"] {
 }
 
 export function hookTree(ref: AnyRef, tree: TreeHooks): void {
-  const system = sharedSystemOf(ref) as unknown as System;
-  hooksOf(system).tree = tree;
-  // A key that is being restored wraps it, and calls it as a function.
-  system._relay = _relay.bind(system);
+  hooksOf(sharedSystemOf(ref) as never).tree = tree;
 }
 
 export function treeHooksOf(ref: AnyRef): TreeHooks | undefined {

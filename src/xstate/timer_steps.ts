@@ -32,12 +32,14 @@ export function onTimerSteps(
   nowMs: () => number,
   listener: (step: TimerStep) => void,
 ): void {
-  treeOf(ref).aroundOwnEvent = (target, event, deliver) => {
-    if (!event.type.startsWith(prefix)) return deliver();
+  treeOf(ref).relayOwnEvent = (target, event, base) => {
+    if (!event.type.startsWith(prefix)) {
+      return base._relay(target, target, event);
+    }
     const beganAtMs = nowMs();
     // Read before the step, since an actor that ends in it may have no parent afterwards.
     const path = pathOf(target);
-    deliver();
+    base._relay(target, target, event);
     const durationMs = Math.max(0, nowMs() - beganAtMs);
     listener({ path, delay: delayOf(event.type), durationMs });
   };
