@@ -19,8 +19,7 @@ const isWatched = new Attached<true>("supervised");
 export function watchBelow(owner: AnyRef): void {
   // A node watches the program's actors itself.
   if (
-    isInInternalTree(owner) || runnerOf(owner) ||
-    "actionsRunning" in owner.system && !isWatched.has(owner.system)
+    isInInternalTree(owner) || runnerOf(owner)
   ) return;
   watchesChildren.set(owner, true);
   if (isWatched.has(owner.system)) return;

@@ -5,9 +5,10 @@
  */
 import { placeOf } from "./family.ts";
 import type { Ref } from "./xstate_internals.ts";
+import { Attached } from "../xstate/attached.ts";
 
 /** The callbacks to which an event was sent. That is stored with them. */
-export const recipients = new WeakSet<Ref>();
+export const recipients: Attached<true> = new Attached<true>();
 
 /** Reported when such a callback starts again. */
 export class MissedEvents extends Error {

@@ -93,7 +93,7 @@ export function showSnapshots(ref: object, getSnapshot: () => unknown): void {
 function ignore(): void {}
 
 /** Replaces `self.stop()`, which neither a supervisor nor a store would learn of. */
-export function refuseStop(): never {
+function refuseStop(): never {
   throw new TypeError("An actor can't call self.stop(). Enter a final state");
 }
 

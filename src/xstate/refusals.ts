@@ -30,7 +30,7 @@ interface Actor {
 /** The values of `_processingStatus` before an actor's start, and from then until its end. */
 const NEW = 0, RUNNING = 1;
 
-export function watchRefusals(ref: object): void {
+function watchRefusals(ref: object): void {
   const actor = ref as Actor;
   stateOf(ref).undoRefusal = undo;
   // A child takes its `systemId` before the step that would start it has succeeded.

@@ -8,7 +8,7 @@
  *
  * @module
  */
-import { Attached } from "./attached.ts";
+import type { Attached } from "./attached.ts";
 import { reporters } from "./per_process.ts";
 import { Lifecycle, type LifecycleNotification } from "./lifecycle.ts";
 import type { AnyRef, AnyState, Logic } from "./logic.ts";
@@ -242,20 +242,16 @@ export function dispose(ref: AnyRef): void {
   }
 }
 
-/** For systems that keep no history: what gets the errors of {@linkcode reportLate}. */
-export const lateErrors: Attached<{ failedLate(error: unknown): void }> =
-  new Attached();
-
 /** Records an error of an actor that has ended as a crash. */
 export function reportLate(ref: AnyRef, error: unknown): void {
-  const runner = lateErrors.get(ref.system) ?? runnerOf(ref);
+  const runner = runnerOf(ref);
   if (runner?.failedLate) return runner.failedLate(error);
   adopt(ref).record({ type: "crashed", path: pathOf(ref), error }, ref);
 }
 
 /** Reports an error that doesn't end its actor. Returns false outside Rookery. */
 export function reportSurvived(ref: AnyRef, error: Error): boolean {
-  const runner = lateErrors.get(ref.system) ?? runnerOf(ref),
+  const runner = runnerOf(ref),
     tree = findTree(ref);
   if (runner?.failedLate) runner.failedLate(error);
   else tree?.lifecycle.listenerFailed(error);

@@ -17,7 +17,7 @@ import {
   noteLastEvent,
   noteTrigger,
 } from "./mailbox.ts";
-import { followMicrosteps, resetMicrosteps } from "./microsteps.ts";
+import { followMicrostep, resetMicrosteps } from "./microsteps.ts";
 import type { Delivery, Event, Runner, Timers } from "./runner.ts";
 import { QUEUE } from "./step_hooks.ts";
 import { recorderOf } from "./witness.ts";
@@ -190,7 +190,7 @@ function _sendInspectionEvent(this: System, event: Inspected): void {
   else if (type === "@xstate.snapshot") {
     resetMicrosteps(event.actorRef as never);
   } else if (type === "@xstate.microstep") {
-    followMicrosteps(event);
+    followMicrostep(event as never);
     runner!.microstep?.(event);
   }
   if (isObserved || type === "@xstate.actor") base._sendInspectionEvent(event);
