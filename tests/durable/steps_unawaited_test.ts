@@ -5,10 +5,11 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { fromHandlers } from "rookery";
 import { fromSteps, type RunStep } from "rookery/durable";
 import { SeededRandom } from "rookery/sim";
 import { createActor, createMachine, toPromise } from "xstate";
-import { troublesOf } from "../handlers/cases.ts";
+import { alone, troublesOf } from "../handlers/cases.ts";
 import { kinds, testKinds } from "../postpone/cluster.ts";
 import { scenario } from "../support/sim_scenario.ts";
 import { Shop } from "./steps_shop.ts";
@@ -113,6 +114,51 @@ testKinds(
     assert.match(troublesOf(cluster).join(), /without waiting for \\"far/);
   },
 );
+
+for (const form of ["fromSteps", "work", "work without another step"]) {
+  for (const optional of [false, true]) {
+    testKinds(
+      kinds,
+      `a step that ${form} calls after its return is ${
+        optional ? "ignored if it is optional" : "reported once"
+      }`,
+      async (cluster) => {
+        let mails = 0;
+        const pay = async ({ step }: { step: RunStep }) => {
+          ["ann", "bob"].forEach(async (name) => {
+            await cluster.sleep(500);
+            await step(name, () => mails++, { optional });
+          });
+          if (form !== "work without another step") await step("pay", () => {});
+        };
+        const { actor } = await alone(
+          cluster,
+          form === "fromSteps"
+            ? createMachine({
+              initial: "open",
+              states: {
+                open: { on: { pay: "paying" } },
+                paying: { invoke: { src: "pay", onDone: "paid" } },
+                paid: { type: "final" },
+              },
+            }, { actors: { pay: fromSteps(pay) } })
+            : fromHandlers({ context: {}, work: { pay } }),
+        );
+        await cluster.settle(actor.ask({ type: "pay" }));
+        await cluster.advance(2_000);
+        const reports = troublesOf(cluster)
+          .filter((text) => text.includes("had returned when"));
+        assert.deepEqual([mails, reports.length], [0, optional ? 0 : 1]);
+        if (!optional) assert.match(reports[0]!, /called \\"ann\\", so that/);
+      },
+    );
+  }
+}
+
+Deno.test("under createActor, a step that is called after the return throws", async () => {
+  const step = await run((step) => Promise.resolve(step)) as RunStep;
+  assert.throws(() => step("mail", () => {}), /had returned when it called/);
+});
 
 Deno.test("under createActor, a forgotten step fails its function, and gives its error as the cause", async () => {
   const cause = new Error("No mail server");
