@@ -13,7 +13,8 @@ export const examples: readonly string[] = readdirSync(folder).sort();
 export function examplePage(name: string): string {
   const sections = filesIn(`${name}/`).map((path) => {
     const code = readFileSync(new URL(path, folder), "utf8");
-    const language = path.split(".").at(-1);
+    const ending = path.split(/[./]/).at(-1)!.toLowerCase();
+const language = ending === "service" ? "ini" : ending;
     // Four marks, because the code may have a block with three.
     const fence = "````";
     return `## \`${
@@ -52,6 +53,6 @@ function filesIn(path: string): string[] {
     .flatMap((entry) =>
       entry.isDirectory() ? filesIn(`${path}${entry.name}/`) : path + entry.name
     )
-    .filter((file) => /\.(tsx?|svelte|exs|html|css)$/.test(file))
+    .filter((file) => /\.(tsx?|svelte|exs|html|css|yaml|service)$|Dockerfile$/.test(file))
     .sort();
 }

@@ -6,16 +6,16 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 
-const guide = readFileSync(
-  new URL("../../docs/guides/kubernetes.md", import.meta.url),
+const manifests = readFileSync(
+  new URL("../../docs/examples/service/kubernetes.yaml", import.meta.url),
   "utf8",
 );
 
 /** The values of a manifest by their paths, such as `spec.replicas`. Items of lists are left out. */
 function manifestOf(kind: string): Record<string, string> {
-  const text = /^```yaml\n([^]*?)^```/m.exec(guide)![1]!.split("---\n")
+  const text = manifests.split("---\n")
     .find((each) => each.includes(`kind: ${kind}\n`));
-  assert(text, `the guide has no ${kind}`);
+  assert(text, `the manifests have no ${kind}`);
   const values: Record<string, string> = {}, path: string[] = [];
   for (
     const [, indent, key, value] of text.matchAll(/^( *)([\w]+):([^#\n]*)/gm)

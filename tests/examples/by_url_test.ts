@@ -1,5 +1,5 @@
 /**
- * Programs that import Rookery from a web server, as docs/reference/platforms.md shows it.
+ * Programs that import Rookery from a web server, as docs/guides/operating.md shows it.
  *
  * @module
  */
@@ -9,7 +9,7 @@ import { root } from "../architecture/source.ts";
 import { freePort } from "../support/free_port.ts";
 
 const page = Deno.readTextFileSync(
-  new URL("docs/reference/platforms.md", root),
+  new URL("docs/guides/operating.md", root),
 );
 const added = /^deno add --npm (.+)$/m.exec(page)![1]!.split(" ");
 

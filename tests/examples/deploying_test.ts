@@ -64,13 +64,19 @@ for (
   });
 }
 
+const unitFile = Deno.readTextFileSync(
+  `${root}docs/examples/service/rookery.service`,
+);
+const dockerfile = Deno.readTextFileSync(
+  `${root}docs/examples/service/Dockerfile`,
+);
+
 Deno.test("the unit and the Dockerfile let the production guide's program keep its SQLite file", async () => {
-  const read = (name: string): string =>
-    Deno.readTextFileSync(`${root}docs/guides/${name}.md`);
-  const guide = read("operating");
-  const [unit = [], docker] = [/^ExecStart=.*/m, /^ENTRYPOINT .*/m].map((
-    line,
-  ) => [...line.exec(guide)![0].match(/--allow[^ "]+/g)!]);
+  const guide = Deno.readTextFileSync(`${root}docs/guides/production.md`);
+  const [unit = [], docker] = [
+    /^ExecStart=.*/m.exec(unitFile),
+    /^ENTRYPOINT .*/m.exec(dockerfile),
+  ].map((line) => [...line![0].match(/--allow[^ "]+/g)!]);
   assert.deepEqual(unit, docker);
   await using made = new AsyncDisposableStack();
   const folder = made.adopt(
@@ -79,10 +85,10 @@ Deno.test("the unit and the Dockerfile let the production guide's program keep i
   );
   const moved = (text: string): string =>
     text.replace("/opt/rookery", root).replace(
-      `/var/lib/${/^StateDirectory=(.*)/m.exec(guide)![1]}`,
+      `/var/lib/${/^StateDirectory=(.*)/m.exec(unitFile)![1]}`,
       folder,
     );
-  const program = /```ts\n([^`]+)/.exec(read("production"))![1];
+  const program = /```ts\n([^`]+)/.exec(guide)![1];
   await Deno.writeTextFile(
     `${folder}/main.ts`,
     `${program} await (await startReplica()).stop();`,
@@ -94,7 +100,7 @@ Deno.test("the unit and the Dockerfile let the production guide's program keep i
       ...unit.map(moved),
       `${folder}/main.ts`,
     ],
-    env: { DATABASE_URL: moved(/DATABASE_URL=(.*)/.exec(guide)![1]!) },
+    env: { DATABASE_URL: moved(/DATABASE_URL=(.*)/.exec(unitFile)![1]!) },
   }).output();
   assert(success, new TextDecoder().decode(stderr));
   assert((await Deno.stat(`${folder}/actors.db`)).size > 0);
@@ -103,14 +109,14 @@ Deno.test("the unit and the Dockerfile let the production guide's program keep i
 const operating = Deno.readTextFileSync(`${root}docs/guides/operating.md`);
 
 Deno.test("the unit always comes back and keeps its store private, and the Dockerfile keeps the init process", () => {
-  const [unit, service] = /```ini\n([^`]+)/.exec(operating)![1]!.split(
+  const [unit, service] = unitFile.split(
     "[Service]",
   );
   // By default, systemd gives up after five starts in 10 s, and takes an end by SIGHUP for a success.
   assert.match(unit!, /^StartLimitIntervalSec=0$/m);
   assert.match(service!, /^Restart=always$/m);
   assert.match(service!, /^UMask=0077$/m);
-  assert.match(operating, /^ENTRYPOINT \["\/tini", "--", "deno"/m);
+  assert.match(dockerfile, /^ENTRYPOINT \["\/tini", "--", "deno"/m);
 });
 
 Deno.test(

@@ -75,12 +75,12 @@ Deno.test({
       parent,
     );
     assert.match(later, /^ {2}deno install\n {2}deno task dev$/m);
-    const guide = await Deno.readTextFile(
-      new URL("docs/guides/operating.md", root),
+    const dockerfile = await Deno.readTextFile(
+      new URL("docs/examples/service/Dockerfile", root),
     );
     await shell(
       `cp counter.ts main.ts; ${
-        /^RUN (deno .*)/m.exec(guide)![1]
+        /^RUN (deno .*)/m.exec(dockerfile)![1]
       }; deno run --cached-only --frozen main.ts`,
       `${parent}/later`,
     );

@@ -1,5 +1,5 @@
 /**
- * Runs the command of the manifests in docs/guides/kubernetes.md, their probes, and the end of a pod. Instead of Kubernetes,
+ * Runs the command of the manifests in docs/examples/service/kubernetes.yaml, their probes, and the end of a pod. Instead of Kubernetes,
  * it uses network namespaces with the same kind of addresses, DNS names, mounted secret and signals.
  *
  * @module
@@ -22,7 +22,7 @@ Deno.test({
   ignore: needs("ip", "dnsmasq", "curl"),
 }, async () => {
   const manifests = await Deno.readTextFile(
-    new URL("docs/guides/kubernetes.md", root),
+    new URL("docs/examples/service/kubernetes.yaml", root),
   );
   const [init, separator, ...command] = [
     ...listItems(manifests, "command"),

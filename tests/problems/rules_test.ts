@@ -19,7 +19,7 @@ Deno.test(
     const before = meter.text();
     s.sim.network.partition([[A], [B, C]]);
     await s.pass(340);
-    const [, job] = /job_name: (\S+)/.exec(await guideOf("kubernetes"))!;
+    const [, job] = /job_name: (\S+)/.exec(await guideOf("operating"))!;
     const labels = `job="${job}",instance="a"`;
     const tests = [before, meter.text()].map((text, isBad) => ({
       interval: "1m",
