@@ -8,7 +8,7 @@ import { isInInternalTree } from "../xstate/internal.ts";
 import type { AnyRef } from "../xstate/logic.ts";
 import { parentOf } from "../xstate/system.ts";
 import { hookChild } from "../xstate/actor_hooks.ts";
-import { onInspection, runnerOf } from "../xstate/system_hooks.ts";
+import { onCreation, runnerOf } from "../xstate/system_hooks.ts";
 
 const watchesChildren = new Attached<true>();
 
@@ -24,10 +24,10 @@ export function watchBelow(owner: AnyRef): void {
   watchesChildren.set(owner, true);
   if (isWatched.has(owner.system)) return;
   isWatched.set(owner.system, true);
-  onInspection(owner, ({ type, actorRef }) => {
-    const parent = type === "@xstate.actor" && parentOf(actorRef);
+  onCreation(owner, (child) => {
+    const parent = parentOf(child);
     if (!parent || !watchesChildren.has(parent)) return;
-    watchesChildren.set(actorRef, true);
-    hookChild(actorRef, undefined, false);
+    watchesChildren.set(child, true);
+    hookChild(child, undefined, false);
   });
 }

@@ -276,6 +276,15 @@ export function replaceLookup(
   return () => void (own.get = former);
 }
 
+/** Passes each new actor of a system without a runner to `created`, before its first snapshot. */
+export function onCreation(ref: AnyRef, created: (ref: AnyRef) => void): void {
+  const system = systemOf(ref), { _sendInspectionEvent: original } = system;
+  system._sendInspectionEvent = (event) => {
+    if (event.type === "@xstate.actor") created(event.actorRef);
+    original.call(system, event);
+  };
+}
+
 interface Inspection {
   /** Replaced when it changes, since that can happen during a call. */
   listeners: readonly InspectionListener[];
