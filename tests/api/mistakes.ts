@@ -51,7 +51,7 @@ export const mistakes: Readonly<Record<string, string | RegExp>> = {
 };
 
 /**
- * What TypeScript 7 says instead. It sorts unions, and reports only the last overload. docs/reference/actors.md explains the
+ * What TypeScript 7 says instead. It sorts unions, and reports only the last overload. docs/guides/actors.md explains the
  * messages that mislead.
  */
 export const wordingOfTypeScript7: typeof mistakes = {

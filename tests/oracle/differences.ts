@@ -1,5 +1,5 @@
 /**
- * The differences in timing and cleanup that docs/reference/durable_machines.md allows, applied to a plain actor. The oracle
+ * The differences in timing and cleanup that docs/guides/durable.md allows, applied to a plain actor. The oracle
  * compares a run up to the first step in which they matter.
  *
  * @module

@@ -42,9 +42,8 @@ Deno.test("durable.md: an order is charged once, and ships", async () => {
   });
 });
 
-Deno.test("durable.md: each order takes one from the stock", async () => {
-  const program = await load("guides/durable.md", {
-    heading: "Events between actors",
+Deno.test("stock.ts: each order takes one from the stock", async () => {
+  const program = await load("examples/durable/stock.ts", {
     until: "await node.actor",
   });
   await search(async (start) => {
@@ -176,8 +175,8 @@ for (
   });
 }
 
-Deno.test("applications.md: a scheduled expense is paid at most once", async () => {
-  const program = await load("guides/applications.md", {
+Deno.test("expense.ts: a scheduled expense is paid at most once", async () => {
+  const program = await load("examples/durable/expense.ts", {
     until: "const actor",
     edits: [["Promise.resolve()", "bank(requests.at(-1))"]],
     fakes: ["bank", "simulation"],
@@ -204,8 +203,10 @@ Deno.test("applications.md: a scheduled expense is paid at most once", async () 
   });
 });
 
-Deno.test("children.md: the order ends, and its parcel is deleted", async () => {
-  const program = await load("guides/children.md", { until: "const actor" });
+Deno.test("children.ts: the order ends, and its parcel is deleted", async () => {
+  const program = await load("examples/durable/children.ts", {
+    until: "const actor",
+  });
   await search(async (start) => {
     const cluster = await start(pairOf(program));
     await cluster.request(pay);
@@ -216,9 +217,8 @@ Deno.test("children.md: the order ends, and its parcel is deleted", async () => 
   });
 });
 
-Deno.test("children.md: the tree adds each part once", async () => {
-  const program = await load("guides/children.md", {
-    heading: "Fan-out",
+Deno.test("fan_out.ts: the tree adds each part once", async () => {
+  const program = await load("examples/durable/fan_out.ts", {
     until: "await node.actor",
   });
   await search(async (start) => {
@@ -233,8 +233,10 @@ Deno.test("children.md: the tree adds each part once", async () => {
   });
 });
 
-Deno.test("logs.md: the message and its answer are stored once", async () => {
-  const program = await load("guides/logs.md", { until: "const actor" });
+Deno.test("logs.ts: the message and its answer are stored once", async () => {
+  const program = await load("examples/durable/logs.ts", {
+    until: "const actor",
+  });
   await search(async (start) => {
     const cluster = await start(pairOf(program));
     await cluster.request((node) =>
@@ -257,9 +259,8 @@ Deno.test("logs.md: the message and its answer are stored once", async () => {
   });
 });
 
-Deno.test("keyed.md: a saved board keeps its notes through restarts", async () => {
-  const program = await load("guides/keyed.md", {
-    heading: "Persistence",
+Deno.test("board.ts: a saved board keeps its notes through restarts", async () => {
+  const program = await load("examples/actors/board.ts", {
     until: "const { context } = await",
     edits: [[/^for .*/m, ""]],
   });
@@ -276,9 +277,8 @@ Deno.test("keyed.md: a saved board keeps its notes through restarts", async () =
   }, { faults: ["redeploy"] });
 });
 
-Deno.test("reference/durable.md: a cancellation that came in time beats the deadline", async () => {
-  const program = await load("reference/durable.md", {
-    heading: "The order of timers and events",
+Deno.test("deadline.ts: a cancellation that came in time beats the deadline", async () => {
+  const program = await load("examples/durable/deadline.ts", {
     until: "await sim.settle(first.actor",
     edits: [["3_600_000", "30_000"]],
     fakes: ["simulation"],

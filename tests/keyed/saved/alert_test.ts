@@ -19,7 +19,7 @@ Deno.test("the alert rule fires only if changes stay unsaved", {
   ignore: needs("promtool"),
 }, async () => {
   const page = await Deno.readTextFile(
-    new URL("../../../docs/reference/keyed.md", import.meta.url),
+    new URL("../../../docs/guides/keyed.md", import.meta.url),
   );
   const tests = (await scrapes()).map((text, isBad) => ({
     input_series: Array.from(
