@@ -29,11 +29,8 @@ const replacements: Readonly<Record<string, readonly Replacement[]>> = {
     npmInstall,
     ["# The build takes a minute or two.\n", ""],
     ["../rookery/main.ts", "jsr:@rookery/rookery/cli"],
-  ],
-  "docs/install.md": [
-    [paragraph("Rookery isn't on JSR or npm yet"), ""],
+
     [paragraph("Run `git clone URL"), `Run ${denoAdd} in your project.\n\n`],
-    npmInstall,
     [paragraph("Installing from git builds"), ""],
     ['"./$(npm pack --silent --allow-git=all git+URL)"', "rookery"],
     [paragraph("Bun doesn't build git dependencies"), ""],

@@ -53,6 +53,6 @@ function filesIn(path: string): string[] {
     .flatMap((entry) =>
       entry.isDirectory() ? filesIn(`${path}${entry.name}/`) : path + entry.name
     )
-    .filter((file) => /\.(tsx?|svelte|exs|html|css|yaml|service)$|Dockerfile$/.test(file))
+    .filter((file) => /\.(tsx?|svelte|exs|py|html|css|yaml|service)$|Dockerfile$/.test(file))
     .sort();
 }

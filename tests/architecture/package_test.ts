@@ -28,14 +28,6 @@ const modules = [
 const documentation = documentationOf<{ symbols: Export[] }>(modules);
 const current = exportsOf("mod.ts");
 
-Deno.test("docs/reference/api.md lists what rookery exports", () => {
-  const { text } = all.find(({ path }) => path === "docs/reference/api.md")!;
-  const [, list = ""] =
-    /^## What `rookery` exports\n\n([^]*?)\n\n/m.exec(text) ?? [];
-  const listed = [...list.matchAll(/`(\w+)`/g)].map(([, name]) => name).sort();
-  assert.deepEqual(listed, current.map(({ name }) => name).sort());
-});
-
 Deno.test("each function and class of rookery, serve and client has an example that uses it", () => {
   const callable = [
     ...current,

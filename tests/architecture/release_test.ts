@@ -35,12 +35,11 @@ Deno.test("a release replaces the installation from git", async () => {
       ["README.md", /`npm install rookery xstate@5`/],
       ["docs/start.md", /^npm install rookery xstate@5 && /m],
       ["docs/start.md", /^deno run -A jsr:@rookery\/rookery\/cli new /m],
-      ["docs/install.md", /^npm install rookery xstate@5$/m],
-      ["docs/install.md", /^bun add rookery xstate@5$/m],
-      ["docs/install.md", /`deno add jsr:@rookery\/rookery npm:xstate@5`/],
+      ["docs/start.md", /^bun add rookery xstate@5$/m],
+      ["docs/start.md", /`deno add jsr:@rookery\/rookery npm:xstate@5`/],
     ] as const
   ) assert.match(after.get(path)!, command);
-  for (const path of ["README.md", "docs/start.md", "docs/install.md"]) {
+  for (const path of ["README.md", "docs/start.md"]) {
     assert.doesNotMatch(
       after.get(path)!,
       /\bgit\b|`URL`|tarball|\.\.\/rookery|minute or two/,

@@ -25,7 +25,9 @@ import {
 const clone = fileURLToPath(root);
 const example = `${clone}docs/examples/building`;
 const config = `--config '${clone}deno.json'`;
-const guide = documents().find(({ path }) => path === "docs/guides/mqtt.md")!;
+const guide = documents().find(({ path }) =>
+  path === "docs/examples/building/README.md"
+)!;
 
 function blockOf(text: string): string {
   return examplesOf(guide).find(({ code }) => code.includes(text))!.code;

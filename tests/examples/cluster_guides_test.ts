@@ -27,10 +27,8 @@ const exported = {
 };
 
 /** The only code block of a page that contains `text`. */
-function blockOf(page: string, text: string, folder = "guides"): string {
-  const guide = documents().find(({ path }) =>
-    path === `docs/${folder}/${page}`
-  )!;
+function blockOf(page: string, text: string): string {
+  const guide = documents().find(({ path }) => path === `docs/guides/${page}`)!;
   const found = examplesOf(guide).filter(({ code }) => code.includes(text));
   assert.equal(found.length, 1, text);
   return found[0]!.code;
@@ -260,25 +258,25 @@ Deno.test({
   for (const node of nodes) await node.waitFor(/office {2}member_in /);
   const subscriber = terminal.spawn(one, block(" subscribe office "));
   await arrives("office", subscriber, /^{"type":"chat","text":"hello"}$/m);
+  const echo = await Deno.readTextFile(`${clone}docs/examples/python/echo.py`);
   await Deno.writeTextFile(
     `${terminal.cwd}/echo.py`,
-    blockOf("overlays.md", "urlopen", "reference").replace(
-      "10.0.0.",
-      "10.77.0.",
-    ),
+    echo.replace("10.0.0.", "10.77.0."),
   );
   terminal.spawn(other, "python3 echo.py");
   await eventually(async () => {
-    await terminal.run(other, blockOf("overlays.md", "from curl", "reference"));
+    await terminal.run(other, block("from curl"));
     assert(subscriber.lines.includes('{"type":"echo","text":"from curl"}'));
   });
 
-  await terminal.run(one, blockOf("overlays.md", "/overlays/lab", "reference"));
+  await terminal.run(one, block("/overlays/lab"));
   await nodes[0]!.waitFor(/bridge socket listening on \[::1\]:6701$/);
   await Deno.writeTextFile(
     `${terminal.cwd}/client.ts`,
-    `${blockOf("overlays.md", "joinLab", "reference")}
-    const client = await joinLab("${exported.KEY}", "reader", "its own");
+    `import { connectOverlay } from "rookery";
+    const client = await connectOverlay({
+      host: "::1", port: 6701, symmetric_key: "${exported.KEY}", member_name: "reader", secret: "its own",
+    });
     for await (const { fields } of client.subscribe(["chat"])) console.log(fields[0].value);`,
   );
   const client = terminal.spawn(

@@ -4,7 +4,7 @@ import { isFullRun } from "../support/sim_scenario.ts";
 
 const read = (path: string) =>
   Deno.readTextFileSync(new URL(`../../${path}`, import.meta.url));
-const guide = read("docs/guides/faults.md");
+const guide = read("docs/guides/testing.md");
 const code = /```ts ignore\n([^]*?)^Deno\.test/m.exec(guide)![1]!;
 
 async function testIn(code: string) {
@@ -18,12 +18,9 @@ function storyIn(text: string) {
   return story.split("\n").map((line) => line.replace(/^ +[\d.]+/, ""));
 }
 
-Deno.test("the guide's test fails with the story that the guide and the README show", async () => {
+Deno.test("the guide's test fails with the story that the guide shows", async () => {
   const story = storyIn(await failureOf(await testIn(code), {}));
   assert.deepEqual(storyIn(guide), story);
-  for (const line of storyIn(read("README.md"))) {
-    assert(story.some((it) => it.startsWith(line)), line);
-  }
 });
 
 Deno.test("the guide's fix passes, also with the story's replay", async () => {

@@ -1,26 +1,19 @@
 /**
- * Elixir's structs, as the guide reads them.
+ * Elixir's structs, as docs/examples/elixir/order.ts reads them.
  *
  * @module
  */
 import assert from "node:assert/strict";
 import { decodeTerm } from "rookery/etf";
+import { order, read } from "../../docs/examples/elixir/order.ts";
 import { Beam } from "../support/beam/beam.ts";
 import { needs } from "../support/needs.ts";
 import { loneHost } from "../support/netns.ts";
 
 Deno.test({
-  name:
-    "the guide's code reads a DateTime, a Decimal and a map with string keys",
+  name: "the example reads a DateTime, a Decimal and a map with string keys",
   ignore: needs("ip", "erl", "elixir"),
 }, async () => {
-  const guide = await Deno.readTextFile(
-    new URL("../../docs/guides/elixir.md", import.meta.url),
-  );
-  const [, code] = /### DateTime.*?```ts\n(.*?)```/s.exec(guide)!;
-  const { order, read } = await import(
-    `data:application/typescript,${encodeURIComponent(code!)}`
-  );
   await using host = await loneHost();
   await using beam = await Beam.start(host);
   async function sent(
@@ -35,7 +28,7 @@ Deno.test({
     );
     const decoded = decodeTerm(Uint8Array.fromBase64(JSON.parse(printed)));
     assert(decoded.ok);
-    return read(order.read(decoded.value));
+    return read(order.read(decoded.value)!);
   }
   const at = "~U[2026-07-01 01:02:03Z]", coef = 10n ** 27n + 1n;
   assert.deepEqual(

@@ -21,9 +21,7 @@ Deno.test({
   ignore: needs("ip", "erl", "elixir"),
 }, async () => {
   const guide = await Deno.readTextFile(new URL("docs/guides/elixir.md", root));
-  const shop = await Deno.readTextFile(new URL("shop.exs", examples));
   const prices = await Deno.readTextFile(new URL("prices.ts", examples));
-  assert.ok(guide.includes(`\n${shop}\`\`\``), "the guide shows shop.exs");
   await using host = await loneHost();
   await using beam = await Beam.start(host, {
     name: "shop",

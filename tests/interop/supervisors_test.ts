@@ -36,7 +36,7 @@ const flat = (
 ): Spec[] => [spec, ...spec[2]?.[3].flatMap(flat) ?? []];
 const failed = ({ shared }: Difference) => shared.at(-1)?.[0] === "!";
 
-/** The differences that end a run without failing it, by the beginning of their lines in the reference. */
+/** The differences that end a run without failing it, by the beginning of their lines in the guide. */
 const tolerated: Record<string, (difference: Difference) => unknown> = {
   "`startChild` retries a failed start": (d) =>
     failed(d) && d.step[0] === "add",
@@ -154,8 +154,8 @@ for (const target of ["tree", "node"] as const) {
   });
 }
 
-Deno.test("each difference from OTP has its line in the reference", async () => {
-  const page = new URL("../../docs/reference/supervision.md", import.meta.url);
+Deno.test("each difference from OTP has its line in the guide", async () => {
+  const page = new URL("../../docs/guides/supervision.md", import.meta.url);
   const text = (await Deno.readTextFile(page)).replaceAll(/\s+/g, " ");
   for (const line of [...Object.keys(tolerated), ...imitated]) {
     assert.ok(text.includes(`- ${line}`), line);
