@@ -68,7 +68,7 @@ function predict(
     const isPostponed = postpones.length > 0;
     const taken = isPostponed ? postpones : transitionsFor(before, request);
     const [after, actions] = isPostponed
-      ? moved(before, postpones, step)
+      ? redirected(before, postpones, step)
       : step();
     return {
       value: after.value,
@@ -94,14 +94,16 @@ function predict(
 type Stepped = readonly [AnyMachineSnapshot, readonly unknown[]];
 
 /** A postponed event leads the machine to the targets of its `postpone` transitions, and no other region sees it. */
-function moved(
+function redirected(
   before: AnyMachineSnapshot,
   postpones: readonly Transition[],
   step: () => Stepped,
 ): Stepped {
-  const moves = postpones.filter(({ target }) => target?.length);
+  const redirects = postpones.filter(({ target }) => target?.length);
   let result: Stepped = [before, []];
-  if (moves.length > 0) taking(moves, before as never, () => result = step());
+  if (redirects.length > 0) {
+    taking(redirects, before as never, () => result = step());
+  }
   return result;
 }
 

@@ -42,7 +42,7 @@ interface Actor extends Machine {
   _stopProcedure(): unknown;
 }
 
-/** The type and the id of the timer that ends a pause between moves, and the length of that pause in ms. */
+/** The type and the id of the timer that ends a pause between redirects, and the length of that pause in ms. */
 const RESUME = "rookery.postponed", RESUME_MS = 100;
 
 /** Makes a machine put its postponed events into `events`. Further calls do nothing. */
@@ -52,19 +52,19 @@ export function watchPostponed(ref: object, events: PostponedEvents): void {
   if (state.postponing) return;
   watchRaised(actor.logic.root.machine);
   const { _stopProcedure: stop } = actor;
-  const step = (event: Event, isMove = false): void => {
+  const step = (event: Event, isRedirect = false): void => {
     limitedStep(ref as never, event);
-    events.stepped(actor, isMove);
+    events.stepped(actor, isRedirect);
   };
   const stepped = (event: Event): void => {
     if (!isStepwise && actor === events.root) events.host.stepped?.(event);
   };
-  const run = ({ postponed: { event }, moves }: Release): void => {
-    if (moves.length > 0) {
+  const run = ({ postponed: { event }, redirects }: Release): void => {
+    if (redirects.length > 0) {
       // The target must not answer, since the event has its own step later.
-      const move = (): void => step(withoutReply(event), true);
-      taking(moves, actor._snapshot, move);
-      if (events.pausesMoves(actor)) resumeLater(actor);
+      const redirect = (): void => step(withoutReply(event), true);
+      taking(redirects, actor._snapshot, redirect);
+      if (events.pausesRedirects(actor)) resumeLater(actor);
       return;
     }
     step(event);
@@ -75,7 +75,7 @@ export function watchPostponed(ref: object, events: PostponedEvents): void {
     if (due?.postponed.machine === actor) {
       events.due = undefined;
       run(due);
-    } else if (event.type === RESUME) events.resumeMoves(actor);
+    } else if (event.type === RESUME) events.resumeRedirects(actor);
     else if (!events.hold(actor, event)) {
       step(event);
       if (!isStepwise && events.ready(actor)) stepped(event);
