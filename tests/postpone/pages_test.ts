@@ -156,6 +156,21 @@ testPages(
 
 testPages(
   movingKinds,
+  "a retry that waits for its late reply holds up no later event",
+  async (site, cluster) => {
+    await site.start();
+    const { actor } = await site.page(), call = { type: "call" };
+    const lost = actor.ask(call, { timeoutMs: 2_000 }).catch(Object);
+    const { id } = await cluster.settle<any>(lost);
+    const called = outcomeOf(actor.ask(call, { id }));
+    await cluster.advance(500);
+    assert.ok(await msOf(cluster, actor.send({ type: "answer" })) < 500);
+    assert.equal(await cluster.settle(called), "hello");
+  },
+);
+
+testPages(
+  movingKinds,
   "more late replies than a browser has connections hold up no later event",
   async (site, cluster) => {
     await site.start();
