@@ -287,6 +287,41 @@ test(
   },
 );
 
+test(
+  kinds,
+  "a field that is undefined makes no other event, since JSON drops it and a deployment may add it",
+  async (cluster) => {
+    const { ask } = await withTill(cluster);
+    const sparse = { cents: 5, note: undefined, to: { name: undefined } };
+    assert.equal(await ask("pay", "a", sparse), 5);
+    assert.equal(await ask("pay", "a", { cents: 5, to: {} }), 5);
+    assert.equal(await ask("pay", "a", { ...sparse, note: null }), "reused");
+  },
+);
+
+test(
+  kinds,
+  "a repeat gets what a custom action has answered, also for the first request of its type",
+  async (cluster) => {
+    let runs = 0;
+    const { actor, ask } = await withTill(
+      cluster,
+      createMachine({
+        on: {
+          noise: { actions: assign({}) },
+          draw: { actions: ({ event }: any) => event.reply(++runs) },
+          skip: { actions: ({ event }: any) => void event.reply },
+        },
+      } as any),
+    );
+    for (const _ of [1, 2]) assert.equal(await ask("draw", "a"), 1);
+    if (cluster.kind !== "durable") return;
+    for (const _ of [1, 2]) assert.equal(await ask("skip", "b"), "unanswered");
+    await crowd(cluster, actor);
+    assert.equal(await ask("draw", "a"), 1);
+  },
+);
+
 test(kinds, "an id must be a string that isn't empty", async (cluster) => {
   const { actor, cents } = await withTill(cluster);
   for (const id of ["", null, 81] as string[]) {

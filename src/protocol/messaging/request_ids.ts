@@ -12,7 +12,11 @@
  * @module
  */
 import { digestOf } from "../../wire/digest.ts";
-import { encodeValue, type References } from "../../wire/values/encode.ts";
+import {
+  encodeValue,
+  MARK,
+  type References,
+} from "../../wire/values/encode.ts";
 
 /** Least time for which an actor keeps an id, in ms. One in memory, saved or not, has to carry its ids with each move and save. */
 export const IDS_KEPT_MS = { durable: 86_400_000, inMemory: 300_000 } as const;
@@ -63,11 +67,12 @@ export function requestIdOf(
   return { id, digest, ...formerId && { formerId } };
 }
 
-/** A database or a queue may return the fields of an event in another order. */
+/** A database or a queue may return the fields of an event in another order, and without those that are undefined. */
 function sortedText(json: unknown): string {
   if (typeof json !== "object" || json === null) return JSON.stringify(json);
   if (Array.isArray(json)) return `[${json.map(sortedText)}]`;
   const fields = Object.entries(json)
+    .filter(([, value]) => value?.[MARK] !== "undefined")
     .map(([name, value]) => JSON.stringify(name) + sortedText(value));
   return `{${fields.sort()}}`;
 }
