@@ -14,7 +14,13 @@ import {
   refTo,
   type RunStep,
 } from "rookery/durable";
-import { assign, createMachine, sendTo } from "xstate";
+import {
+  assign,
+  createMachine,
+  fromCallback,
+  fromPromise,
+  sendTo,
+} from "xstate";
 import { storeAt } from "../compat/databases.ts";
 import { alone, type Case, keptIn } from "../handlers/cases.ts";
 import { Cluster, type Kind, name, testKinds } from "../postpone/cluster.ts";
@@ -273,6 +279,63 @@ test(
       notes: 2,
       link: null,
     });
+  },
+);
+
+test(
+  "saved",
+  "an event that an unsavable actor rejects has no effects, and one that mends it has all",
+  async (cluster) => {
+    const ran: string[] = [];
+    const feed = fromCallback(({ receive }) => {
+      ran.push("feed");
+      receive(() => ran.push("heard"));
+      return () => ran.push("closed");
+    });
+    const charge = fromPromise(() => Promise.resolve(ran.push("charge")));
+    const { actor } = await alone(
+      cluster,
+      createMachine({
+        context: { link: null as Link | null },
+        initial: "open",
+        states: {
+          open: {
+            invoke: { id: "feed", src: "feed" },
+            on: {
+              link: { actions: assign({ link: () => new Link() }) },
+              tell: { actions: sendTo("feed", { type: "news" }) },
+              pay: {
+                target: "paying",
+                actions: [
+                  assign({
+                    link: ({ context, event }) =>
+                      event.mends ? null : context.link,
+                  }),
+                  () => ran.push("mail"),
+                  ({ event }) => event.reply("paid"),
+                ],
+              },
+            },
+          },
+          paying: { invoke: { src: "charge", onDone: "paid" } },
+          paid: {},
+        },
+      }, { actors: { feed, charge } }),
+    );
+    await cluster.settle(actor.ask({ type: "link" }));
+    await cluster.advance(1_000);
+    for (const type of ["pay", "tell", "pay"]) {
+      await assert.rejects(
+        cluster.settle(actor.ask({ type })),
+        /can't be saved/,
+      );
+    }
+    assert.deepEqual(ran, ["feed"]);
+    const paid = actor.ask({ type: "pay", mends: true });
+    assert.equal(await cluster.settle(paid), "paid");
+    await cluster.advance(1_000);
+    assert.deepEqual(ran.sort(), ["charge", "closed", "feed", "mail"]);
+    assert.equal((await cluster.settle(actor.snapshot())).value, "paid");
   },
 );
 
