@@ -73,7 +73,10 @@ export interface View {
   readonly output: unknown;
 }
 
-export type TypeOptions = Omit<HostedType, "machine" | "version">;
+export type TypeOptions = Omit<
+  HostedType,
+  "machine" | "version" | "asyncContext"
+>;
 
 export interface NodeOptions {
   readonly name: string;
