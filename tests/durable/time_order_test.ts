@@ -260,6 +260,53 @@ for (const hasDeadline of [false, true]) {
   );
 }
 
+testStores(
+  "a backlog doesn't overflow a state whose flush waits for a missed timer",
+  async (at) => {
+    let flushed = 0;
+    const flush = fromPromise(({ input }: any) =>
+      Promise.resolve(flushed += input)
+    );
+    const keep = assign(({ context }: any) => ({
+      rows: [...context.rows, "x".repeat(300)],
+    }));
+    const hub = machineOf({
+      context: { rows: [] },
+      after: { [10 * hourMs]: { actions: () => {} } },
+      on: { row: { actions: keep }, look: { actions: () => {} } },
+      initial: "idle",
+      states: {
+        idle: {
+          always: {
+            guard: ({ context }: any) => context.rows.length > 0,
+            target: "flushing",
+            actions: assign(({ context }: any) => ({
+              n: context.rows.length,
+              rows: [],
+            })),
+          },
+        },
+        flushing: {
+          invoke: {
+            src: "flush",
+            input: ({ context }: any) => context.n,
+            onDone: "idle",
+          },
+        },
+      },
+    }, { flush });
+    await at(0, (node) => hosted(node, hub).create());
+    await at(9, (node) => enqueue(node, "row", 1_500));
+    await at(12, async (node) => {
+      const actor = hosted(node, hub);
+      await enqueue(node, "look");
+      await look(actor);
+      await actor.waitFor(({ value }: any) => value === "idle", patient);
+    });
+    assert.equal(flushed, 1_500);
+  },
+);
+
 testStores("a timer doesn't wait for events that wait for it", async (at) => {
   let sent = 0;
   const all = Promise.withResolvers<void>();

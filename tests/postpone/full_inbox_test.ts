@@ -5,7 +5,7 @@ import { MemoryStore, refTo } from "rookery/durable";
 import { forEachSeed } from "rookery/sim";
 import { type AnyEventObject, sendTo } from "xstate";
 import { seedsOf } from "../support/sim_scenario.ts";
-import { changed, intercepted } from "../support/store_link.ts";
+import { changed, delayBy, intercepted } from "../support/store_link.ts";
 import { type Actor, Cluster, name, testKinds, upTo } from "./cluster.ts";
 import {
   account,
@@ -149,6 +149,48 @@ for (
     await cluster.advance(waitMs);
     assert.deepEqual((await cluster.contextOf(actor)).log, [1, ...later]);
   });
+}
+
+testKinds(
+  ["durable"],
+  "a deadline waits for a timely event that has come since the last search",
+  async (cluster) => {
+    const machine = machineOf({
+      initial: "trial",
+      states: {
+        trial: {
+          on: { job: postpone, cancel: "cancelled" },
+          after: { 58_000: "charged" },
+        },
+        charged: {},
+        cancelled: {},
+      },
+    });
+    const node = await cluster.startHost(machine, { postponedMax: 2 });
+    const actor = cluster.actorAt(node);
+    await enqueueAll(cluster, actor, eventsOf("job", upTo(5)));
+    await cluster.advance(57_000);
+    await enqueueAll(cluster, actor, [{ type: "cancel" }]);
+    await cluster.advance(30_000);
+    assert.equal((await cluster.settle(actor.snapshot())).value, "cancelled");
+  },
+);
+
+for (const method of ["enqueue", "ask"] as const) {
+  testStores(
+    `a call follows the orders that its node has enqueued, once ${method} has ended their wait`,
+    async (cluster) => {
+      const node = await cluster.startHost(counting, { postponedMax: 100 });
+      const actor = cluster.actorAt(node);
+      await enqueueAll(cluster, actor, eventsOf("buy", upTo(400)));
+      await cluster.advance(3_000);
+      assert.equal(await cluster.settle(actor.ask({ type: "ping" })), "pong");
+      await cluster.settle(actor[method]({ type: "open" }));
+      const last = await cluster.settle(actor.ask({ type: "buy", n: 401 }));
+      assert.deepEqual(last.context, { last: 401, outOfOrder: 0 });
+    },
+    { link: (store, { clock }) => intercepted(store, delayBy(clock, 2)) },
+  );
 }
 
 /** Each lane of events has a gate. `a` and `b` have a lane each, and the payload of `c` names one of two. */

@@ -24,8 +24,8 @@ export interface Found {
 }
 
 export class InboxSearch {
-  /** Whether the next read of the inbox is for the search. */
-  #isActive = false;
+  /** While `active`, the next read of the inbox is for the search. It has `ended` if all that it has reached must wait. */
+  #round: "active" | "ended" | "stopped" = "stopped";
   /** When it first reached the end after leaving the head, by the wall clock. */
   #endedAtMs = Infinity;
   /** The number of the last event that waits; 0 at the head of the inbox. */
@@ -42,18 +42,22 @@ export class InboxSearch {
 
   /** Where the next read of the inbox begins; undefined unless a round is under way. */
   get after(): number | undefined {
-    return this.#isActive ? this.#after : undefined;
+    return this.#round === "active" ? this.#after : undefined;
+  }
+
+  get round(): "active" | "ended" | "stopped" {
+    return this.#round;
   }
 
   /** Begins a round, which continues where the previous one has ended. */
   start(actor: LoadedActor): void {
     const isOld = actor.host.wallMs() >= this.#endedAtMs + AGAIN_MS;
     if (isOld || !this.#stillWait(actor)) this.#rewind();
-    this.#isActive = true;
+    this.#round = "active";
   }
 
   stop(): void {
-    this.#isActive = false;
+    this.#round = "stopped";
   }
 
   /**
@@ -95,7 +99,7 @@ export class InboxSearch {
 
   #end({ host }: LoadedActor): "end" {
     this.#endedAtMs = Math.min(this.#endedAtMs, host.wallMs());
-    this.stop();
+    this.#round = "ended";
     return "end";
   }
 

@@ -6,9 +6,10 @@
  *
  * @module
  */
+import { isPromiseLogic } from "../../statecharts/run.ts";
 import type { Timer } from "../../statecharts/timers.ts";
 import type { LoadedActor } from "../actor/loaded_actor.ts";
-import type { InboxItem, Item, Turn } from "../actor/turn.ts";
+import type { InboxItem, Item, MessageItem, Turn } from "../actor/turn.ts";
 import { MISSED_MS } from "../format/codes.ts";
 import { isRead, isStop } from "../format/message.ts";
 import type { Mailbox } from "./mailbox.ts";
@@ -18,6 +19,9 @@ const TICK_MS = 1_000;
 
 /** By how much the clocks of two senders may differ, in ms. */
 const SKEW_MS = 1_000;
+
+/** The part of its limit from which a state can't wait for the end of a backlog to be flushed. */
+const FILL_MAX = 1 / 8;
 
 /** The time of a call whose `enqueue` has yet to be found in the inbox. */
 export const AFTER_INBOX = Infinity;
@@ -40,6 +44,8 @@ export class TimeOrder {
   #backlogSinceMs = Infinity;
   /** Set while timers from before this time have yet to fire. */
   #missedUntilMs: number | undefined;
+  /** By sender, the `followsMs` of a call that had to pass its event. The sender forgets that with the answer. */
+  #passed: Map<string, number> | undefined;
 
   constructor(mailbox: Mailbox) {
     this.#mailbox = mailbox;
@@ -49,6 +55,11 @@ export class TimeOrder {
   needsInbox(loaded: LoadedActor, wallMs: number): boolean {
     return this.#mailbox.waiting.some(followsInbox) ||
       this.#unreadTimerMs(loaded, wallMs) < Infinity;
+  }
+
+  /** When a sender has enqueued an event that may still wait, although it has had an answer since. */
+  passedBy(from: string): number | undefined {
+    return this.#passed?.get(from);
   }
 
   beginRead(atMs: number): void {
@@ -65,11 +76,19 @@ export class TimeOrder {
     const firstMs = Math.min(...events.map(({ atMs }) => atMs ?? Infinity));
     const calls = new Set(this.#read.calls);
     this.#read = { ...this.#read, calls: [] };
-    this.#letGo(
+    const followers = this.#letGo(
       Math.max(this.#read.atMs, ...events.map(({ atMs }) => atMs ?? 0)),
       (call) =>
         calls.has(call) && (!isFull || call.followsMs! + SKEW_MS < firstMs),
     );
+    for (const { batch } of followers) this.#passed?.delete(batch.from);
+  }
+
+  /** The latest read has ended a search: all events that were stored before it must wait. */
+  endSearch(): void {
+    const { atMs, calls } = this.#read, waited = new Set(calls);
+    this.#readUntilMs = atMs;
+    this.skipInbox(atMs, (call) => waited.has(call));
   }
 
   /** Removes the inbox events from the mailbox, to read them again. Returns whether there were any. */
@@ -81,13 +100,18 @@ export class TimeOrder {
     return true;
   }
 
-  /** Lets all calls go ahead of the inbox, whose next event the actor can't take. */
-  skipInbox(wallMs: number): void {
-    this.#letGo(wallMs, () => true);
+  /** Lets calls go ahead of the inbox, whose next event the actor can't take. */
+  skipInbox(
+    wallMs: number,
+    isWanted: (call: Item) => boolean = () => true,
+  ): void {
+    for (const { batch, followsMs } of this.#letGo(wallMs, isWanted)) {
+      (this.#passed ??= new Map()).set(batch.from, followsMs!);
+    }
   }
 
-  /** Decides what waits in the next turn. */
-  plan(loaded: LoadedActor, basis: Basis, wallMs: number): void {
+  /** Decides what waits in the next turn. `fill` is the length of the state, as a part of its limit. */
+  plan(loaded: LoadedActor, basis: Basis, wallMs: number, fill: number): void {
     this.#timersUntilMs = this.#itemsUntilMs = this.#backlogSinceMs = Infinity;
     const { deadlineMs } = loaded, { waiting } = this.#mailbox;
     if (basis === "none" || deadlineMs > wallMs) return;
@@ -104,7 +128,12 @@ export class TimeOrder {
       storedMs ?? unreadMs,
       firstMs(false) ?? Infinity,
     );
-    if (this.#isBacklog) this.#backlogSinceMs = storedMs ?? Infinity;
+    if (!this.#isBacklog) return;
+    this.#backlogSinceMs = storedMs ?? Infinity;
+    // A promise and its result wait for the timer. If they would empty the state, the backlog would overflow it first.
+    if (fill > FILL_MAX && awaitsPromise(loaded)) {
+      this.#timersUntilMs = firstMs(false) ?? Infinity;
+    }
   }
 
   /** Ticks, and timers that were set during a backlog, take turns with it. Otherwise flushes and calls would wait for all of it. */
@@ -171,14 +200,15 @@ export class TimeOrder {
   /** Gives calls that wait for the inbox a time, and moves them behind all items. */
   #letGo(
     atMs: number,
-    isWanted: (call: Item & { readonly type: "message" }) => boolean,
-  ): void {
+    isWanted: (call: MessageItem & Item) => boolean,
+  ): readonly MessageItem[] {
     const mailbox = this.#mailbox;
     const calls = mailbox.remove(
       "message",
       (call) => followsInbox(call) && isWanted(call),
     );
     for (const call of calls) mailbox.add({ ...call, atMs });
+    return calls;
   }
 }
 
@@ -197,6 +227,10 @@ function timed(page: readonly InboxItem[], wallMs: number): InboxItem[] {
     events.splice(place < 0 ? at : place, 0, { ...item, atMs });
   });
   return events;
+}
+
+function awaitsPromise({ heldIfAny }: LoadedActor): boolean {
+  return heldIfAny!.work.values().some(({ logic }) => isPromiseLogic(logic));
 }
 
 function isFromInbox({ type }: Item): boolean {
