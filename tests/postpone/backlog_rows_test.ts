@@ -1,11 +1,13 @@
 /** A durable actor writes each event of a long backlog once, as a row that the end of its wait erases. */
 import assert from "node:assert/strict";
-import { postpone } from "rookery";
+import { type Node, postpone } from "rookery";
 import { type DurableStore, MemoryStore } from "rookery/durable";
 import { forEachSeed } from "rookery/sim";
 import { forwardTo, fromPromise } from "xstate";
+import { hostedType } from "../../src/durable/actor/hosted_type.ts";
 import { rowKeyOf } from "../../src/durable/format/backlog.ts";
 import { parseRecord } from "../../src/durable/format/record.ts";
+import { checkStored } from "../../src/durable/operate/stored_check.ts";
 import { loadWhole } from "../../src/durable/store/backlog_reads.ts";
 import {
   durableAnswers,
@@ -14,6 +16,7 @@ import {
 import type { Append } from "../../src/ports/store.ts";
 import { ran } from "../cli/client_world.ts";
 import { storeAt } from "../compat/databases.ts";
+import { outputOf, testOf } from "../explore/shop.ts";
 import { copied } from "../operations/copying.ts";
 import { needs } from "../support/needs.ts";
 import { PostgresServer, sql } from "../support/postgres.ts";
@@ -176,6 +179,72 @@ testStores(
     assert.deepEqual((await cluster.contextOf(actor)).log, []);
   },
 );
+
+testStores(
+  "the ids in rows outlast the cleaner and 300 later ids, and are kept after their step",
+  async (cluster, source) => {
+    await using own = source ? storeAt(source) : undefined;
+    await own?.open();
+    const store = own ?? cluster.store;
+    const { host, actor } = await cluster.run(shop());
+    const asks = await fill(cluster, actor);
+    const ping = (round: number) =>
+      cluster.outcomes(
+        upTo(300).map((n) =>
+          actor.ask({ type: "ping" }, { id: `${round} ${n}`, ...patient })
+        ),
+      );
+    const again = (card: string) =>
+      actor.ask({ type: "buy", n: 7, card }, { id: "buy 7", ...patient });
+    await ping(1);
+    await cluster.stop(host);
+    await store.removeExpired(cluster.sim.clock.wallMs() + 30 * 86_400_000);
+    await cluster.startHost(shop());
+    assert.deepEqual(await cluster.outcomes([again("other")]), ["reused"]);
+    asks.push(again("secret"));
+    actor.send({ type: "open" });
+    assert.deepEqual(await cluster.outcomes(asks), [...upTo(40), 7]);
+    await ping(2);
+    assert.deepEqual(
+      await cluster.outcomes([again("secret"), again("other")]),
+      [7, "reused"],
+    );
+    assert.deepEqual((await cluster.contextOf(actor)).log, upTo(40));
+  },
+);
+
+testKinds(
+  ["durable"],
+  "a check finds the rows fit for a durable type, but not for a saved one",
+  async (cluster) => {
+    await fill(cluster, (await cluster.run(shop())).actor);
+    const check = (options: object) =>
+      checkStored(cluster.store, name, hostedType(name, shop(), options));
+    assert.deepEqual((await check({})).reasons, []);
+    assert.match(
+      JSON.stringify((await check({ store: { everyMs: 20 } })).reasons),
+      /has postponed events/,
+    );
+  },
+);
+
+Deno.test("explore finds no fault in an actor with rows", async () => {
+  const setUp = (node: Node) => void node.host(name, shop(log));
+  const test = testOf(setUp, async ({ request, sleep, eventually }) => {
+    const buys = upTo(4).map((n) => ({ type: "buy", n, x: "x".repeat(900) }));
+    for (const event of [...buys, { type: "open" }]) {
+      await request((node) => node.actor(name, "1").enqueue(event));
+      await sleep(300);
+    }
+    await eventually(async () => {
+      const { context } = await request((node) =>
+        node.actor(name, "1").snapshot()
+      );
+      assert.deepEqual([...new Set(context.log)], upTo(4));
+    });
+  });
+  await outputOf(test, { runs: 8 });
+});
 
 Deno.test("the commands show, retry, copy and delete an actor with rows", {
   ignore: needs("postgres"),
