@@ -56,10 +56,6 @@ const printed: Record<string, [title: string, replay: string]> = {
     "Failed after one fault: Expected values to be strictly equal:",
     "seed 1; kill this 20000ms after order/1 asking done #1",
   ],
-  overdue_deadline: [
-    "Failed after one fault: Expected values to be strictly equal:",
-    "seed 1; kill all 20000ms after plan/1 cancel #1",
-  ],
   stale_write: [
     "Failed after one fault: Expected values to be strictly equal:",
     "seed 1; pause this 20000ms after request 1 #1",

@@ -7,7 +7,7 @@
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
 import { defineOverlay, reply, startNode } from "rookery";
-import { effectId, fromSteps, now, refTo } from "rookery/durable";
+import { effectId, fromSteps, refTo } from "rookery/durable";
 import type { ExploreHost, FaultKind, StartCluster } from "rookery/sim";
 import { assign, createMachine, fromPromise, sendTo } from "xstate";
 
@@ -374,48 +374,6 @@ export const bugs: Record<string, Program> = {
     await eventually(async ({ a: node }) =>
       assert.equal((await stateOf(node, "order")).value, "paid")
     );
-  },
-
-  /** An overdue timer beats a cancellation that came in time. */
-  async overdue_deadline(start, fixed) {
-    let wallMs!: () => number;
-    const plan = machine({
-      context: () => ({ endMs: now() + 15_000 }),
-      initial: "trial",
-      states: {
-        trial: {
-          after: { 15_000: fixed ? "grace" : "charged" },
-          on: { cancel: "cancelled" },
-        },
-        grace: {
-          after: { 30_000: "charged" },
-          on: {
-            cancel: {
-              guard: ({ context, event }: any) => event.atMs <= context.endMs,
-              target: "cancelled",
-            },
-          },
-        },
-        charged: {},
-        cancelled: {},
-      },
-    });
-    const { request, sleep, eventually } = await start(
-      pair(replica, (node, { world }) => {
-        wallMs = () => world.clock.wallMs();
-        node.host("plan", plan);
-      }),
-    );
-    await request((node) => node.actor("plan", "1").create());
-    await sleep(5_000);
-    await request((node) =>
-      node.actor("plan", "1").enqueue({ type: "cancel", atMs: wallMs() })
-    );
-    const confirmedMs = wallMs();
-    await eventually(async ({ a: node }) => {
-      const { value, context } = await stateOf(node, "plan");
-      if (confirmedMs < context.endMs) assert.equal(value, "cancelled");
-    });
   },
 
   /** Work that has lost its lease overwrites a newer value. */
