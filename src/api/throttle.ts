@@ -28,18 +28,23 @@ export class Throttle {
     this.#clock = clock;
   }
 
-  /** Calls `report` with how often `key` happened since the last report: now, or once a second has passed. */
-  add(key: string, report: Entry["report"], count = 1): void {
+  /**
+   * Calls `report` with how often `key` happened since the last report: now, or once a second has passed.
+   *
+   * @returns False if it won't, because there are too many keys.
+   */
+  add(key: string, report: Entry["report"], count = 1): boolean {
     const entry = this.#entries.get(key);
     if (entry) {
       entry.count += count;
       entry.report = report;
-      return;
+      return true;
     }
-    if (this.#entries.size >= KEYS_MAX) return;
+    if (this.#entries.size >= KEYS_MAX) return false;
     this.#entries.set(key, { count: 0, report });
     this.#timer ??= this.#clock.setTimeout(() => this.#next(), PAUSE_MS);
     report(count);
+    return true;
   }
 
   /** Reports what is left. */
