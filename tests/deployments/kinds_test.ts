@@ -98,6 +98,25 @@ Deno.test("beside a host that saves a type, one in memory starts no key anew tha
   assert.deepEqual(await addAll(old), keys.map(() => 3));
 });
 
+Deno.test("all hosts in memory take keys again once the last host that saves has left", async () => {
+  // With this seed, two hosts take keys again before the third learns of the stop.
+  await using all = new SavingNodes(2);
+  const olds: any[] = [];
+  while (olds.length < 3) olds.push(await all.saving(room, kinds.memory));
+  const next = await all.saving(room), keys = keysUpTo(30);
+  const addAll = () =>
+    all.settle(
+      Promise.all(keys.map((key) => olds[0].actor("room", key).ask(add))),
+    );
+  await addAll();
+  await all.pass(10_000);
+  assert.equal(next.keyed.count("room"), keys.length);
+  await all.settle(next.stop());
+  await all.pass(10_000);
+  assert.deepEqual(await addAll(), keys.map(() => 2));
+  for (const old of olds) assert(old.keyed.count("room") > 0, old.name);
+});
+
 async function searching(all: SavingNodes, lookUp: unknown, options: object) {
   const distribution = { cookie: "biscuit", connect: [lookUp] };
   const node = await all.withStore({ topologies: {}, distribution });
