@@ -40,13 +40,6 @@ const lonely: Record<string, [places: unknown[], seconds: number]> = {
   "an EPMD that is gone": [[{ epmd: "10.0.0.99" }], 2],
   "an answer with only a node that is gone": [[() => [gone]], 45],
   "a stale answer of DNS": [[{ dns: "stale" }], 45],
-  "a function that fails": [[fails], 45],
-  "a function that hangs": [[() => new Promise(() => {})], 45],
-  "an API of Kubernetes that is gone": [[{
-    kubernetes: "app=a",
-    api: "http://10.0.0.99",
-  }], 45],
-  "an empty place beside one that fails": [[() => [], fails], 45],
 };
 
 for (const [name, [places, seconds]] of Object.entries(lonely)) {
@@ -62,9 +55,38 @@ for (const [name, [places, seconds]] of Object.entries(lonely)) {
   });
 }
 
-Deno.test("a host that searches gives the cause, starts no key, and then warns", async () => {
+const unanswered: Record<string, unknown[]> = {
+  "a function that fails": [fails],
+  "a function that hangs": [() => new Promise(() => {})],
+  "an API of Kubernetes that is gone": [{
+    kubernetes: "app=a",
+    api: "http://10.0.0.99",
+  }],
+  "an empty place beside one that fails": [() => [], fails],
+};
+
+for (const [name, places] of Object.entries(unanswered)) {
+  Deno.test(`a host with ${name} never becomes a cluster of one`, async () => {
+    await using all = new Nodes();
+    const node = await host(all, ...places);
+    for (const _ of "ab") await all.pass(50_000);
+    assert.equal(node.health().isReady, false);
+    await assert.rejects(
+      all.settle(node.actor("room", "1").ask(add)),
+      /may run elsewhere/,
+    );
+    assert.equal(warnings(all).length, 1);
+  });
+}
+
+Deno.test("a host that searches gives the cause, warns, and joins its cluster after a long outage of the lookup", async () => {
   await using all = new Nodes();
-  const node = await host(all, fails);
+  const old = await host(all, () => []);
+  await all.settle(old.actor("room", "1").ask(add));
+  let find: () => string[] = fails;
+  const node = await host(all, function fails() {
+    return find();
+  });
   const ask = () => all.settle(node.actor("room", "1").ask(add));
   await assert.rejects(ask(), /room\/1.*a lookup of the cluster has failed/);
   const cause =
@@ -74,11 +96,12 @@ Deno.test("a host that searches gives the cause, starts no key, and then warns",
     blockers: ["keyed/room"],
     cause,
   });
+  await all.pass(60_000);
+  assert(warnings(all)[0]!.includes(`within 45 s, and isn't ready: ${cause}.`));
+  find = () => [first];
   await all.until(() => node.health().isReady);
-  assert(
-    warnings(all)[0]!.includes(`within 45 s, and is ready anyway: ${cause}.`),
-  );
-  assert.equal(await ask(), 1);
+  assert.equal(await ask(), 2);
+  assert.equal(warnings(all).length, 1);
 });
 
 Deno.test("a host whose first lookups fail is ready when it has the keys of the cluster in view", async () => {

@@ -16,7 +16,7 @@ import {
 import type { RunningDistribution } from "./distribution.ts";
 import { warning } from "./distribution_events.ts";
 
-/** Time after which the node is ready anyway, in ms. The DNS of Kubernetes keeps an answer for 30 s. */
+/** Time after which a node whose lookups answer is ready anyway, in ms. The DNS of Kubernetes keeps an answer for 30 s. */
 const searchMsMax = 45_000;
 
 /** Time between two lookups during the search, in ms. */
@@ -45,6 +45,8 @@ export class ClusterSearch {
   /** Once it is over, the node stays ready whatever happens to its lookups. */
   #isOver: boolean;
   #endsMs = Infinity;
+  /** When the node warns, and returns to the usual time between lookups. */
+  #warnsAtMs = Infinity;
   #timer: ReturnType<Clock["setTimeout"]> | undefined;
 
   constructor(parts: SearchParts) {
@@ -62,7 +64,7 @@ export class ClusterSearch {
     if (this.#hosts.push(host) > 1 || this.#isOver) return;
     this.#isOver = !this.#parts.distribution!.looksUp;
     if (this.#isOver) return;
-    this.#endsMs = this.#parts.clock.nowMs() + searchMsMax;
+    this.#endsMs = this.#warnsAtMs = this.#parts.clock.nowMs() + searchMsMax;
     this.#wait();
   }
 
@@ -95,17 +97,28 @@ export class ClusterSearch {
   #tick(): void {
     const { clock, distribution, publish } = this.#parts, doubt = this.check();
     if (!doubt) return;
-    if (clock.nowMs() < this.#endsMs) {
-      this.#wait();
-      return distribution!.lookUpAgain();
+    const nowMs = clock.nowMs();
+    if (doubt.lacksAnswer) this.#endsMs = nowMs + searchMsMax;
+    const givesUp = nowMs >= this.#endsMs;
+    if (givesUp) this.#end();
+    else this.#wait();
+    if (!givesUp && nowMs < this.#warnsAtMs) {
+      if (this.#warnsAtMs < Infinity) distribution!.lookUpAgain();
+      return;
     }
-    this.#end();
+    this.#warnsAtMs = Infinity;
+    const [state, effect] = givesUp
+      ? [
+        "is ready anyway",
+        "It may run second copies of keys, and nodes that stop can't hand theirs to it",
+      ]
+      : ["isn't ready", "It starts no key without a store"];
     publish(warning(
       "cluster_not_found",
       `This node has not found its cluster within ${
         searchMsMax / 1_000
-      } s, and is ready anyway: ${textOf(doubt)}. ` +
-        "It may run second copies of keys, and nodes that stop can't hand theirs to it. Check distribution.connect and the network",
+      } s, and ${state}: ${textOf(doubt)}. ` +
+        `${effect}. Check distribution.connect and the network`,
     ));
   }
 

@@ -29,6 +29,8 @@ export interface Doubt {
   /** Has no names or addresses, so that anyone may read it. */
   readonly cause: string;
   readonly details?: string;
+  /** Set if a lookup has never answered. Waiting doesn't make such a node the first of its cluster. */
+  readonly lacksAnswer?: true;
 }
 
 export function textOf({ cause, details }: Doubt): string {
@@ -49,10 +51,12 @@ export function doubtAbout(
       ? {
         cause: "a lookup of the cluster has no answer yet",
         details: silent.source,
+        lacksAnswer: true,
       }
       : {
         cause: "a lookup of the cluster has failed",
         details: silent.message,
+        lacksAnswer: true,
       };
   }
   if (open) {
