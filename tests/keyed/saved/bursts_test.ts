@@ -33,7 +33,9 @@ Deno.test("events for many keys don't time out while a slow store loads one afte
   let freeMs = 0;
   const caller = await callerOf(all, () => {
     freeMs = Math.max(freeMs, clock.nowMs()) + 250;
-    return new Promise((end) => clock.setTimeout(end, freeMs - clock.nowMs()));
+    return new Promise<void>((end) =>
+      clock.setTimeout(end, freeMs - clock.nowMs())
+    );
   });
   for (const key of keys) assert(caller.actor("room", key).send(add));
   await all.pass(60_000);
