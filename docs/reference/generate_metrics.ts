@@ -17,7 +17,7 @@ export async function metricsPage(): Promise<string> {
 
 # List of metrics
 
-\`GET /metrics\` returns these. [Observing](observing.md#metrics) explains their labels and limits.
+\`GET /metrics\` returns these. [Observing](../guides/observing.md#metrics) explains their labels and limits.
 
 | Metric | Type | Labels | Meaning |
 | --- | --- | --- | --- |

@@ -1,5 +1,5 @@
 /**
- * The recipe of docs/guides/scale.md on three PostgreSQL servers, under traffic and faults. The rules:
+ * The recipe of docs/guides/production.md on three PostgreSQL servers, under traffic and faults. The rules:
  *
  * 1. Each acknowledged transfer arrives once, and in the order of its sender.
  * 2. While a shard is down, each account of the others keeps answering, and transfers between them keep arriving.

@@ -116,12 +116,14 @@ async function checkRules(tests: readonly object[]): Promise<void> {
   await using stack = new AsyncDisposableStack();
   const cwd = await Deno.makeTempDir();
   stack.defer(() => Deno.remove(cwd, { recursive: true }));
-  const guide = await guideOf("observing");
-  const groups = Array.from(
-    guide.matchAll(/```yaml\ngroups:(.*?)```/gs),
-    ([, group]) => group,
+  const rules = await Deno.readTextFile(
+    new URL("../../docs/examples/service/alerts.yaml", import.meta.url),
   );
-  await Deno.writeTextFile(`${cwd}/rules.yml`, `groups:${groups.join("")}`);
+  // The tests of durable metrics check the last group.
+  await Deno.writeTextFile(
+    `${cwd}/rules.yml`,
+    rules.split("  - name: rookery-durable")[0]!,
+  );
   await Deno.writeTextFile(
     `${cwd}/test.yml`,
     JSON.stringify({ rule_files: ["rules.yml"], tests }),

@@ -155,7 +155,7 @@ const texts: Readonly<Record<Cause["code"], string>> = {
   overdue:
     "they are overdue, and no node hosts their type. Host it, or delete them",
   stranded:
-    'they are overdue. A connected node hosts their type, but on another store or without a lease. See "Events in the wrong store" in docs/reference/maintenance.md',
+    'they are overdue. A connected node hosts their type, but on another store or without a lease. See "Events in the wrong store" in docs/guides/production.md',
   lease_lost:
     "this node was blocked or without its store for more than 5000 ms, so its work runs again. If the program must block for so long, raise durable.lease_ms",
   store_blocked:
