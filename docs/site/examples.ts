@@ -1,9 +1,10 @@
 /**
- * A page for each folder of docs/examples, with the code of its files.
+ * A page for each folder of docs/examples, with its README and the code of its files.
  *
  * @module
  */
-import { readdirSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { posix } from "node:path";
 import { anchorOf } from "./anchor.ts";
 
 const folder = new URL("../examples/", import.meta.url);
@@ -14,7 +15,7 @@ export function examplePage(name: string): string {
   const sections = filesIn(`${name}/`).map((path) => {
     const code = readFileSync(new URL(path, folder), "utf8");
     const ending = path.split(/[./]/).at(-1)!.toLowerCase();
-const language = ending === "service" ? "ini" : ending;
+    const language = ending === "service" ? "ini" : ending;
     // Four marks, because the code may have a block with three.
     const fence = "````";
     return `## \`${
@@ -24,8 +25,17 @@ const language = ending === "service" ? "ini" : ending;
   return [
     `# ${name}\n`,
     `These files are in \`docs/examples/${name}\` of the repository.\n`,
+    readmeOf(name),
     ...sections,
   ].join("\n");
+}
+
+/** The example's README, if it has one, without its title. Its links start from the page, which is one folder higher. */
+function readmeOf(name: string): string {
+  const file = new URL(`${name}/README.md`, folder);
+  if (!existsSync(file)) return "";
+  return readFileSync(file, "utf8").replace(/^# .*\n/, "")
+    .replace(/(?<=\]\()[\w./-]+(?=[)# ])/g, (link) => posix.join(name, link));
 }
 
 /**
@@ -53,6 +63,8 @@ function filesIn(path: string): string[] {
     .flatMap((entry) =>
       entry.isDirectory() ? filesIn(`${path}${entry.name}/`) : path + entry.name
     )
-    .filter((file) => /\.(tsx?|svelte|exs|py|html|css|yaml|service)$|Dockerfile$/.test(file))
+    .filter((file) =>
+      /\.(tsx?|svelte|exs|py|html|css|yaml|service)$|Dockerfile$/.test(file)
+    )
     .sort();
 }
