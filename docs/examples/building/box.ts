@@ -1,5 +1,6 @@
 // One computer of the building. Any box can run the rooms; the one named "hub" also has the alarm and the journal.
 import { createServer } from "node:http";
+import process from "node:process";
 import { nodeOf } from "rookery";
 import { serve } from "rookery/serve";
 import { panel } from "./shared/hardware.ts";
@@ -39,7 +40,7 @@ export const api = serve(node, {
 const page = panel();
 const server = createServer((request, response) =>
   (request.url!.startsWith("/api") ? api.listener : page)(request, response)
-).listen(3000);
+).listen(3000, process.env.PANEL ?? "127.0.0.1"); // the panel has no login
 await stopOnSignal(() => {
   api.close();
   server.close();
