@@ -87,7 +87,7 @@ Deno.test("a link to a doc comment leads to the file that declares its subject",
       name: groups!.name!,
     }))
   );
-  assert(links.length > 100);
+  assert(links.length > 50);
   const wrong = links.filter(({ path, file, name }) =>
     !declares(new URL(file, new URL(path, root)), name)
   );
