@@ -64,7 +64,7 @@ function filesIn(path: string): string[] {
       entry.isDirectory() ? filesIn(`${path}${entry.name}/`) : path + entry.name
     )
     .filter((file) =>
-      /\.(tsx?|svelte|exs|py|html|css|yaml|service)$|Dockerfile$/.test(file)
+      /\.(tsx?|svelte|vue|exs|py|html|css|yaml|service)$|Dockerfile$/.test(file)
     )
     .sort();
 }

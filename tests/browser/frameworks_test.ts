@@ -1,5 +1,5 @@
 /**
- * The components of docs/guides/frameworks.md in Chromium, mounted and hydrated.
+ * The components of docs/guides/browser.md in Chromium, mounted and hydrated.
  *
  * @module
  */

@@ -71,7 +71,9 @@ const servers = {
   "Hono on Deno": ["Deno", onDeno(`${hono} Deno.serve(app.fetch);`)],
   "Bun.serve": [
     "Bun",
-    /^const server = Bun\.serve\([^`]+?^\}\);/m.exec(guide)![0],
+    /^const server = Bun\.serve\(.+?^\}\);/ms.exec(
+      Deno.readTextFileSync(`${root}docs/examples/bun/server.ts`),
+    )![0],
   ],
 } as const;
 
@@ -104,7 +106,7 @@ const apiOn = (runtime: string) => `
     limits: { streamsPerCaller: 2 },
     onError() {},
   });
-  ${blockAfter("A socket needs `identify`")}
+  ${blockAfter("**Middleware doesn't guard a socket.**")}
 `;
 
 Deno.test({

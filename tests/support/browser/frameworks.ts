@@ -1,5 +1,5 @@
 /**
- * Builds the components of docs/guides/frameworks.md, for a browser and for a server.
+ * Builds the components of docs/guides/browser.md, for a browser and for a server.
  *
  * @module
  */
@@ -10,7 +10,10 @@ import { compile } from "svelte/compiler";
 import { compileScript, parse } from "vue/compiler-sfc";
 import { root } from "../../architecture/source.ts";
 
-const guide = Deno.readTextFileSync(new URL("docs/guides/frameworks.md", root));
+const guide = Deno.readTextFileSync(new URL("docs/guides/browser.md", root));
+
+const example = (file: string): string =>
+  Deno.readTextFileSync(new URL(`docs/examples/frameworks/${file}`, root));
 
 /** The first block of code that contains this text. */
 function blockWith(text: string): string {
@@ -48,7 +51,7 @@ const pageImports = `import List from "./plain.tsx";
 
 const svelte: Framework = {
   name: "Svelte",
-  source: blockWith("$props()"),
+  source: example("List.svelte"),
   page: `<svelte:options runes />
     <script>
       import { useSelector } from "@xstate/svelte";
@@ -100,7 +103,7 @@ export const frameworks: readonly Framework[] = [
   },
   {
     name: "Vue",
-    source: blockWith("@xstate/vue").replace('["id"]', '["id", "snapshot"]'),
+    source: example("List.vue").replace('["id"]', '["id", "snapshot"]'),
     page: `<script setup>
       import { useSelector } from "@xstate/vue";
       import { ref } from "vue";
