@@ -236,13 +236,18 @@ test("the manual's SQL rescues stranded events and creations in both directions,
       { type: "book", n: "direct" },
       patient,
     );
+  });
+  {
+    // A node that is connected to the ledger's host would refuse this.
+    await using cluster = new StoreCluster();
+    const alone = await cluster.start({ store: oldUrl });
     const transaction = new pg.Client(oldUrl);
     await transaction.connect();
     await transaction.query("BEGIN");
-    await node.actor("ledger", "second").create(undefined, { transaction });
+    await alone.actor("ledger", "second").create(undefined, { transaction });
     await transaction.query("COMMIT");
     await transaction.end();
-  });
+  }
   const waiting = "SELECT count(*)::int FROM durable_inbox";
   assert.deepEqual(await sql(oldUrl, waiting), [[11]]);
   assert.deepEqual(await sql(newUrl, waiting), [[1]]);

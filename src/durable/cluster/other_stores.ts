@@ -1,0 +1,68 @@
+/**
+ * Finds out whether the hosts of a type use another store than this node, so that they would never read an event in its inbox.
+ *
+ * @module
+ */
+import { waitUpTo } from "../../ports/wait_up_to.ts";
+import type { Clock } from "../../ports/world.ts";
+import type { DirectoryLinks } from "../directory_links.ts";
+import type { Replica } from "../replica.ts";
+import type { About } from "./peers.ts";
+
+/** How long a caller's transaction waits for the leases, in ms. It may hold the only connection that could read them. */
+const TRANSACTION_WAIT_MS = 1_000;
+
+interface Lookup {
+  readonly isElsewhere: Promise<boolean>;
+  /** Whether the store has answered within `TRANSACTION_WAIT_MS`. */
+  isTimely?: Promise<boolean>;
+}
+
+export class OtherStores {
+  readonly #links: DirectoryLinks;
+  readonly #clock: Clock;
+  /** Those that are under way, by type. Callers share one, so that many transactions wait only once. */
+  readonly #lookups = new Map<string, Lookup>();
+
+  constructor(links: DirectoryLinks, clock: Clock) {
+    this.#links = links;
+    this.#clock = clock;
+  }
+
+  /** Whether a type has connected hosts whose stores work, and none is known to have used the store of this node. */
+  async has(
+    type: string,
+    replica: Replica,
+    isInTransaction: boolean,
+  ): Promise<boolean> {
+    const { host, lease } = replica;
+    if (host.types.has(type) || lease.isShared(type)) return false;
+    if (this.#links.takersOf(type).length === 0) return false;
+    const lookup = this.#lookups.get(type) ?? {
+      isElsewhere: this.#read(type, replica).finally(() =>
+        this.#lookups.delete(type)
+      ),
+    };
+    this.#lookups.set(type, lookup);
+    if (!isInTransaction) return lookup.isElsewhere;
+    lookup.isTimely ??= waitUpTo(
+      lookup.isElsewhere,
+      TRANSACTION_WAIT_MS,
+      this.#clock,
+      TRANSACTION_WAIT_MS,
+    );
+    return await lookup.isTimely && lookup.isElsewhere;
+  }
+
+  async #read(type: string, { access }: Replica): Promise<boolean> {
+    const nodes = this.#links.hostsOf(type);
+    // A host may have started since the latest renewal. No lease has an empty id, so this only reads them.
+    const leases = await access.store.renewLease("", "").catch((error) => {
+      access.health.failed("lease", error);
+    });
+    return leases?.every(({ about }) => {
+      const { node, types }: About = JSON.parse(about);
+      return !nodes.includes(node) && !types.some(([name]) => name === type);
+    }) ?? false;
+  }
+}
