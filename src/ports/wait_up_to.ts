@@ -31,12 +31,15 @@ export async function waitUpTo(
   if (killed?.aborted) giveUp();
   killed?.addEventListener("abort", giveUp);
   let seenMs = clock.nowMs(), stillMs = 0;
+  // A test may have replaced the timers of a real clock, and not its time.
+  const isSimulated = (clock.plain ?? clock).watchJumps !== undefined;
+  const endMs = isSimulated ? Infinity : seenMs + limitMs;
   // Counts looks instead of measuring time, so that a blocked program doesn't seem to have left the clock alone.
   const looks = setInterval(() => {
     const nowMs = clock.nowMs();
     stillMs = nowMs !== seenMs || clock.isAdvancing?.() ? 0 : stillMs + LOOK_MS;
     seenMs = nowMs;
-    if (stillMs > 0 && stillMs >= standstillMs) giveUp();
+    if (nowMs > endMs || stillMs > 0 && stillMs >= standstillMs) giveUp();
   }, LOOK_MS);
   try {
     return await Promise.race([work.then(() => true), late.promise]);

@@ -26,10 +26,10 @@ const awaited: Record<string, Begin> = {
     node.spawn("it", acting(work)).ask({ type: "go" }),
   "an action of an in-memory actor": hosted({ store: false }),
   "an action of a saved actor": hosted({ store: { everyMs: 100 } }),
+  "an action of a durable actor": hosted({}),
 };
 
 const abandoned: Record<string, Begin> = {
-  "an action of a durable actor": hosted({}),
   "an action of a stopped actor": (node, entry) =>
     node.spawn("it", createMachine({ entry })).stop(),
   "an action of a final state": (node, entry) =>
@@ -52,11 +52,11 @@ const abandoned: Record<string, Begin> = {
 };
 
 /** A stop that waits too long outlasts the test. */
-const start = (): Promise<Node> =>
+const start = (drain_ms = 3_600_000): Promise<Node> =>
   startNode({
     topologies: {},
     durable: { store: new MemoryStore() },
-    drain_ms: 3_600_000,
+    drain_ms,
     warnings: false,
   });
 
@@ -85,11 +85,14 @@ for (const [name, begin] of Object.entries(abandoned)) {
 }
 
 for (
-  const name of ["an action of a durable actor", "an action of a final state"]
+  const [name, drainMs] of [
+    ["an action of a durable actor", 100],
+    ["an action of a final state", undefined],
+  ] as const
 ) {
   Deno.test(`${name} can await the stop of its own node`, async () => {
-    const node = await start(), stopped = Promise.withResolvers<void>();
-    const call = abandoned[name]!(
+    const node = await start(drainMs), stopped = Promise.withResolvers<void>();
+    const call = (abandoned[name] ?? awaited[name])!(
       node,
       () => node.stop().then(stopped.resolve),
     );
@@ -102,7 +105,7 @@ for (
 Deno.test("stop() returns under fake timers, while a durable actor's action waits for one", async () => {
   const clock = FakeTimers.install({ toFake: ["setTimeout", "clearTimeout"] });
   try {
-    const node = await start();
+    const node = await start(100);
     let isDone = false;
     await hosted({})(node, async () => {
       await new Promise((resolve) => setTimeout(resolve, 100));
