@@ -44,22 +44,19 @@ testDatabases("stored/wakes", async (t, source) => {
       }
     });
 
-    await t.step(`${type}: a request id keeps its event's type`, async () => {
-      const reuses = () =>
-        events.filter((event) =>
-          !("problem" in event) && /another type/.test(JSON.stringify(event))
-        );
-      const retry = { id: "request", ...patient };
-      for (const [before, name] of nearBoxes.entries()) {
-        const box = node.actor(name, type);
-        await box.ask({ type: "put", letter: "twice" }, retry);
-        assert.equal(reuses().length, before);
-        await box.ask({ type: "empty" }, retry);
-        const { context } = await box.snapshot(patient);
-        assert.deepEqual(context.letters, ["once"]);
-        assert.equal(reuses().length, before + 1);
-      }
-    });
+    await t.step(
+      `${type}: a stored id, which has no digest, matches any event`,
+      async () => {
+        const retry = { id: "request", ...patient };
+        for (const name of nearBoxes) {
+          const box = node.actor(name, type);
+          await box.ask({ type: "put", letter: "twice" }, retry);
+          await box.ask({ type: "empty" }, retry);
+          const { context } = await box.snapshot(patient);
+          assert.deepEqual(context.letters, ["once"]);
+        }
+      },
+    );
 
     await t.step(`${type}: the node reports no failure`, () => {
       const alarms = /^(store_(rewound|failed)|actor_crashed)/;
