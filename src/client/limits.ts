@@ -81,6 +81,9 @@ export const BEHIND_MS = 1_000;
 /** For so many later events, the actor remembers one that the program may repeat with its id. */
 export const REPEATABLE_MAX = 1_024;
 
+/** For so long after its call, the id of an error allows a retry; in ms. A store keeps a silent lane for at least a day more. */
+export const REPEATABLE_MS = 518_400_000;
+
 /** How often a waiting event that travels alone is repeated while an older one waits too, in ms. */
 export const POLL_MS = 5_000;
 

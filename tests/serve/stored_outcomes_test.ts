@@ -39,14 +39,20 @@ async function siteOn(cluster: Cluster, padding = "", options = {}) {
     snapshot: ({ context: { notes } }: any) => ({ notes }),
     replies: { count: (n: number) => n },
   };
-  const exposed = { events: ["add", "count"], authorize: () => true, view };
+  const spawned = cluster.kind === "named", events = ["add", "count"];
+  const exposed = { events, spawned, authorize: () => true, view };
   const api = serve(node, { [name]: exposed } as any, { clock, onError() {} });
   const clients: { close(): void }[] = [], own = cluster.actorAt(node);
-  function page() {
+  function page(aheadMs = 0) {
     let link = new AbortController(), losesAnswer = false;
     const cut = () => link.abort(new TypeError("Failed to fetch"));
     const client = connect<any>("http://localhost/api", {
-      clock,
+      clock: {
+        nowMs: () => clock.nowMs(),
+        wallMs: () => clock.wallMs() + aheadMs,
+        setTimeout: (task, ms) => clock.setTimeout(task, ms),
+        clearTimeout: (timer) => clock.clearTimeout(timer),
+      },
       random: new SeededRandom(clients.length + 1),
       async fetch(url, init) {
         const signal = AbortSignal.any([init.signal!, link.signal]);
@@ -60,7 +66,7 @@ async function siteOn(cluster: Cluster, padding = "", options = {}) {
     });
     clients.push(client);
     return {
-      actor: client.actor(name, "1") as any,
+      actor: (client as any).actor(name, spawned ? undefined : "1"),
       cut,
       cutAfterRequest: () => losesAnswer = true,
       mend: () => (link = new AbortController(), losesAnswer = false),
@@ -249,3 +255,55 @@ testStores("the events of a page leave no receipt each", async (cluster) => {
       return call();
     }),
 });
+
+const DAY_MS = 86_400_000;
+
+testStores(
+  "a retry with the id of its error counts once for six days, and rejects as uncertain when its lane may have expired",
+  async (cluster) => {
+    using site = await siteOn(cluster, "x".repeat(5_000));
+    const { actor, cutAfterRequest, mend } = site.page();
+    cutAfterRequest();
+    const { id } = await errorOf(cluster, actor.send(add("a"), briefly));
+    mend();
+    // Simulating the nodes for days would take too long, so only the clock of the page is ahead.
+    const retryAfter = (ms: number) =>
+      site.page(ms).actor.send(add("a"), { id });
+    await cluster.settle(retryAfter(6 * DAY_MS - 60_000));
+    for (const days of [6, 9, -9]) {
+      const error = await errorOf(cluster, retryAfter(days * DAY_MS));
+      assert.deepEqual(
+        [error.code, error.isUncertain, error.id],
+        ["unavailable", true, id],
+      );
+    }
+    assert.equal(await site.notes(), "a");
+  },
+);
+
+for (const operation of ["send", "ask"]) {
+  Deno.test(`a spawned actor counts a retried ${operation} once: with the program's id it resolves, and otherwise it rejects as uncertain`, async () => {
+    await using cluster = new Cluster("named");
+    using site = await siteOn(cluster);
+    const { actor, cutAfterRequest, mend } = site.page();
+    const call = (text: string, id?: string) =>
+      actor[operation](add(text), { id });
+    const lostAnswer = async (text: string, id?: string) => {
+      cutAfterRequest();
+      const error = await errorOf(cluster, call(text, id));
+      assert.ok(error.isUncertain);
+      mend();
+      return error;
+    };
+    await cluster.settle(call("a", (await lostAnswer("a", "own")).id));
+    assert.equal(await site.notes(), "a");
+    const { id } = await lostAnswer("b");
+    const error = await errorOf(cluster, call("b", id));
+    assert.deepEqual(
+      [error.code, error.isUncertain, error.id],
+      ["unavailable", true, id],
+    );
+    await cluster.settle(call("c"));
+    assert.equal(await site.notes(), "a,b,c");
+  });
+}
