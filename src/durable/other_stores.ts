@@ -3,11 +3,11 @@
  *
  * @module
  */
-import { waitUpTo } from "../../ports/wait_up_to.ts";
-import type { Clock } from "../../ports/world.ts";
-import type { DirectoryLinks } from "../directory_links.ts";
-import type { Replica } from "../replica.ts";
-import type { About } from "./peers.ts";
+import { waitUpTo } from "../ports/wait_up_to.ts";
+import type { Clock } from "../ports/world.ts";
+import type { DirectoryLinks } from "./directory_links.ts";
+import type { Replica } from "./replica.ts";
+import type { About } from "./cluster/peers.ts";
 
 /** How long a caller's transaction waits for the leases, in ms. It may hold the only connection that could read them. */
 const TRANSACTION_WAIT_MS = 1_000;
