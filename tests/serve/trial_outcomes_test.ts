@@ -13,7 +13,7 @@
  */
 import assert from "node:assert/strict";
 import { kinds } from "../postpone/cluster.ts";
-import { isFullRun } from "../support/sim_scenario.ts";
+import { inFullRun, isFullRun } from "../support/sim_scenario.ts";
 import { runTrial } from "./trial_outcomes/run.ts";
 
 const [from, to = from] = Deno.env.get("TRIAL_SEEDS")?.split("-").map(Number) ??
@@ -26,3 +26,10 @@ for (const kind of kinds) {
     });
   }
 }
+
+Deno.test({
+  ...inFullRun(
+    "a host that unloads an actor logs no failure if its caller has gone",
+  ),
+  fn: async () => assert.deepEqual(await runTrial("durable", 45), []),
+});
