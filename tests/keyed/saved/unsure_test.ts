@@ -216,13 +216,14 @@ Deno.test("a key that can't be stored continues under a new lease", async () => 
   const a = await all.saving(race(all)), b = await all.saving(race(all));
   a.host("book", book);
   const key = await all.keyOn(b), actor = b.actor("room", key);
+  // It would reject this event later, but its timers go on.
+  actor.send({ ...go, timer: all.sim.clock.nowMs() + 42_100 });
   actor.send({ type: "spoil" });
   await all.pass(2_000);
   all.cut.add(b);
   await all.pass(30_000);
   all.cut.clear();
   await all.pass(10_000);
-  actor.send({ ...go, timer: all.sim.clock.nowMs() + 100 });
   await all.pass(1_000);
   assert.deepEqual(
     [await causesOf(all, a, key), all.seen("lease_lost").length, all.losses],
