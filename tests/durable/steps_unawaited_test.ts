@@ -158,6 +158,8 @@ for (const form of ["fromSteps", "work", "work without another step"]) {
 Deno.test("under createActor, a step that is called after the return throws", async () => {
   const step = await run((step) => Promise.resolve(step)) as RunStep;
   assert.throws(() => step("mail", () => {}), /had returned when it called/);
+  // The run rejects that step with a timer, which must not outlast the test.
+  await new Promise((resolve) => setTimeout(resolve));
 });
 
 Deno.test("under createActor, a forgotten step fails its function, and gives its error as the cause", async () => {
