@@ -733,6 +733,9 @@ export async function runTrial(kind: string, seed: number): Promise<string[]> {
     // The first attempt may time out while no host runs, and a saved actor that crashes fails all unanswered asks.
     const isHonest = mayBeHeldUp && error.code === "timeout" ||
       call.isImpatient && error.code === "noproc" ||
+      // REST gets `exit` where a page gets `unavailable`.
+      mayForget && how === "rest" && error.code === "exit" &&
+        error.isUncertain ||
       kind === "saved" && hasChildCrashed &&
         /unavailable|exit/.test(error.code) && !isCertain;
     if (!isExpected && !isHonest) bad(`fails-${error.code}`);
