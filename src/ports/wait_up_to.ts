@@ -38,8 +38,10 @@ export async function waitUpTo(
   const looks = setInterval(() => {
     const nowMs = clock.nowMs();
     stillMs = nowMs !== seenMs || clock.isAdvancing?.() ? 0 : stillMs + LOOK_MS;
+    // The previous look decides, so that overdue timers of a blocked program fire first.
+    const isOverdue = seenMs > endMs;
     seenMs = nowMs;
-    if (nowMs > endMs || stillMs > 0 && stillMs >= standstillMs) giveUp();
+    if (isOverdue || stillMs > 0 && stillMs >= standstillMs) giveUp();
   }, LOOK_MS);
   try {
     return await Promise.race([work.then(() => true), late.promise]);
