@@ -239,15 +239,50 @@ test(
   async (url, stack) => {
     await sql(
       url,
-      "CREATE ROLE anon; CREATE ROLE app LOGIN; ALTER DEFAULT PRIVILEGES GRANT ALL ON TABLES TO anon, app",
+      "CREATE ROLE guest; CREATE ROLE app LOGIN; ALTER DEFAULT PRIVILEGES GRANT ALL ON TABLES TO guest, app",
     );
     const warnings = async (url: string) =>
       `${stack.use(await openStore(url)).openWarnings}`;
-    assert.match(await warnings(url), /given anon, app access/);
+    assert.match(await warnings(url), /given app, guest access/);
     const asApp = url.replace("test@", "app@");
-    assert.match(await warnings(asApp), /given anon access/);
-    await sql(url, "REVOKE ALL ON ALL TABLES IN SCHEMA public FROM anon");
+    assert.match(await warnings(asApp), /given guest access/);
+    await sql(url, "REVOKE ALL ON ALL TABLES IN SCHEMA public FROM guest");
     assert.equal(await warnings(asApp), "");
+  },
+);
+
+test(
+  "the web roles of providers lose the tables when these are created or migrated",
+  async (url, stack) => {
+    await sql(
+      url,
+      `CREATE ROLE anon; CREATE ROLE authenticated; CREATE ROLE web_anon LOGIN; CREATE ROLE reports;
+      ALTER DEFAULT PRIVILEGES GRANT ALL ON TABLES TO anon, authenticated, web_anon, reports;
+      CREATE TABLE products (id int)`,
+    );
+    const access = async () =>
+      (await sql(
+        url,
+        `SELECT DISTINCT grantee || ' ' || split_part(table_name, '_', 1) FROM information_schema.table_privileges
+        WHERE table_schema = 'public' AND grantee <> current_user ORDER BY 1`,
+      )).flat();
+    const expected = [
+      "anon products",
+      "authenticated products",
+      "reports durable",
+      "reports products",
+      "web_anon durable",
+      "web_anon products",
+    ];
+    stack.use(await openStore(url));
+    assert.deepEqual(await access(), expected);
+
+    await sql(
+      url,
+      "GRANT ALL ON ALL TABLES IN SCHEMA public TO anon; DELETE FROM durable_addition WHERE name = 'fence_lets_restores_pass'",
+    );
+    stack.use(await openStore(url));
+    assert.deepEqual(await access(), expected);
   },
 );
 

@@ -71,7 +71,7 @@ export async function findTables(
   return { schema, version, isCurrent, warnings };
 }
 
-/** Names other roles that default privileges have let into the tables. Some hosts do that for the role of anonymous requests. */
+/** Names other roles that default privileges have let into the tables. */
 export async function grantWarnings(
   execute: Execute,
   schema: string,
