@@ -21,7 +21,7 @@ interface Lookup {
 export class OtherStores {
   readonly #links: DirectoryLinks;
   readonly #clock: Clock;
-  /** Those that are under way, by type. Callers share one, so that many transactions wait only once. */
+  /** Those that are under way, by type. Callers share one, so that they keep their order, and many transactions wait only once. */
   readonly #lookups = new Map<string, Lookup>();
 
   constructor(links: DirectoryLinks, clock: Clock) {
@@ -36,22 +36,24 @@ export class OtherStores {
     isInTransaction: boolean,
   ): Promise<boolean> {
     const { host, lease } = replica;
-    if (host.types.has(type) || lease.isShared(type)) return false;
-    if (this.#links.takersOf(type).length === 0) return false;
-    const lookup = this.#lookups.get(type) ?? {
+    const running = this.#lookups.get(type);
+    const isClear = host.types.has(type) || lease.isShared(type) ||
+      this.#links.takersOf(type).length === 0;
+    if (isClear && !running) return false;
+    const lookup = running ?? {
       isElsewhere: this.#read(type, replica).finally(() =>
         this.#lookups.delete(type)
       ),
     };
     this.#lookups.set(type, lookup);
-    if (!isInTransaction) return lookup.isElsewhere;
+    if (!isInTransaction) return await lookup.isElsewhere && !isClear;
     lookup.isTimely ??= waitUpTo(
       lookup.isElsewhere,
       TRANSACTION_WAIT_MS,
       this.#clock,
       TRANSACTION_WAIT_MS,
     );
-    return await lookup.isTimely && lookup.isElsewhere;
+    return await lookup.isTimely && await lookup.isElsewhere && !isClear;
   }
 
   async #read(type: string, { access }: Replica): Promise<boolean> {

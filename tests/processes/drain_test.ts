@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { createMachine, fromCallback, fromPromise } from "xstate";
 import { type Reply, startNode } from "rookery";
 import { VirtualClock } from "rookery/sim";
+import { realClock } from "../../src/ports/clock.ts";
 import { waitUpTo } from "../../src/ports/wait_up_to.ts";
 import { cluster } from "../support/sim_cluster.ts";
 import { connecting, isMesh } from "../support/sim_distribution.ts";
@@ -155,4 +156,11 @@ Deno.test("a clock that fires many timers at one instant doesn't stand still", a
   await clock.advanceAsync(10);
   assert.equal(await waited, true);
   assert.equal(clock.timersWaiting, 0);
+});
+
+Deno.test("work whose timer came due while the program was blocked counts as finished in time", async () => {
+  const work = new Promise((resolve) => setTimeout(resolve, 80));
+  const waited = waitUpTo(work, 100, realClock);
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 150);
+  assert.equal(await waited, true);
 });
