@@ -17,11 +17,47 @@ export async function metricsPage(): Promise<string> {
 
 # List of metrics
 
-\`GET /metrics\` returns these. [Observing](../guides/observing.md#metrics) explains their labels and limits.
+\`GET /metrics\` returns these. [Monitoring](../guides/observing.md#metrics) says how to collect them.
 
 | Metric | Type | Labels | Meaning |
 | --- | --- | --- | --- |
 ${rows.sort().join("\n")}
+
+## Labels and limits
+
+The metrics of actors are labelled with types, never keys. The \`outcome\` of a
+request is \`ok\`, the code of its error, or \`not_created\` if \`requireCreate\`
+refused it.
+
+\`rookery_work_waiting\` and the two \`rookery_durable_\` metrics count the whole
+store, so combine nodes with \`max\`, not \`sum\`. A node counts when it is scraped,
+at most every 5 s, and keeps the last values while the store fails. A store of
+your own without \`Searches\` reports no failing actors. Actors that don't fit
+their machine count as neither failing nor parked.
+
+\`rookery_dropped_total\` counts these messages:
+
+| \`actor\` | \`reason\` | dropped |
+| --- | --- | --- |
+| \`…/pool\`, a pool | \`full\` | a new member that exceeded the pool's limit |
+| \`…/pool\`, a pool | \`missed\` | an event for a member that had ended |
+| \`…/socket\` | \`datagrams\` | a datagram that could not be sent |
+| \`overlays/<name>/subscriptions\` | \`slow_subscriber\` | an event for a subscriber in this process that had 4,096 waiting already |
+| \`overlays/<name>/subscriptions\` | others | an event that a member may have missed: see \`digest_dropped\` |
+| \`distribution/processes\` | \`queue_full\` | a refused message, because 1,024 already waited for that node |
+| \`distribution/processes\` | \`not_connected\` | a message for a node that was not connected in time |
+| \`distribution/processes\` | \`not_running\` | a message for an actor of this node that was not running |
+| \`actors\` | \`noproc\`, \`invalid\` and others | an event for a typed actor that didn't reach it: see \`message_dropped\` |
+
+If a peer doesn't read its connection, and \`send_queue_bytes_max\` wait for it,
+the node closes the connection and counts it in \`rookery_connections_lost_total\`
+with the reason \`send_queue_full\`.
+
+A metric has at most 1,024 series. Further ones are added up in a series with
+\`other\` in all labels. Actors that you spawn get 128 series of a metric. Those
+with a digit in their name get another 32, or 16 of a histogram. The rest share
+\`actors/*\`. XState processes events at once, so a mailbox contains events only
+while its actor is processing one.
 `;
 }
 

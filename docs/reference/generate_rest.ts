@@ -64,7 +64,7 @@ By default the server listens on \`127.0.0.1:8080\`, or on the next free port up
 | REST user | user name and password (Basic) | list and add overlays, and read |
 | overlay's token | \`x-session-token\`, \`Authorization: Bearer\`, or Basic with the overlay's name | everything in that overlay |
 | read token | \`Authorization: Bearer\` or \`x-session-token\` | read everything but tokens |
-| commands of the node's user on its host | a [stored token](../guides/operating.md#the-token-for-commands), as \`Authorization: Bearer\` | everything |
+| commands of the node's user on its host | a [stored token](security.md#the-token-for-commands), as \`Authorization: Bearer\` | everything |
 
 There are no default passwords. If you set none and standard error is a terminal, the command generates them and prints
 them once. So give a service \`--superuser @FILE\`, or a \`superuser\` in its settings file. To
@@ -96,7 +96,7 @@ are never repeated. Routes share these errors, and list their others below:
 | 429 | wrong credentials, after too many failed logins |
 
 The server closes the connection if a request's header takes longer than 10 s, or its body longer than 30 s. Connections
-count towards [\`connections_max\`](../guides/operating.md#limits-for-clients). Pages of other origins can read responses only if
+count towards [\`connections_max\`](security.md#limits-for-clients). Pages of other origins can read responses only if
 \`origins\` lists them.
 
 At most 256 event streams can be open, 128 for each user or token, and 32 subscriptions to envelopes, 16 for each. When all

@@ -44,7 +44,7 @@ export const otherQueries: Queries = {
   "dead letter queue": /durable#refused-events/,
   "deduplicate": /durable#idempotency/,
   "disk full": /operating#disk-full/,
-  "Docker": /operating#in-a-docker/,
+  "Docker": /operating#as-a-service|service#in-a-docker/,
   "error handling": /durable#error-handling/,
   "ESP32": /operating#raspberry/,
   "event sourcing": /durable#how-durable/,

@@ -12,5 +12,8 @@ Deno.test("docs/reference/metrics.md is current", async () => {
 Deno.test("docs/reference/metrics.md also has the metrics that an idle node doesn't use", () => {
   const defined = filesUnder(["src/metrics"])
     .flatMap((path) => read(path).match(/(?<=")rookery_\w+(?=")/g) ?? []);
-  assert.deepEqual(new Set(page.match(/(?<=^\| `)\w+/gm)), new Set(defined));
+  assert.deepEqual(
+    new Set(page.split("\n## ")[0]!.match(/(?<=^\| `)\w+/gm)),
+    new Set(defined),
+  );
 });

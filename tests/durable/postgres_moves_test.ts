@@ -1,5 +1,5 @@
 /**
- * Runs the SQL with which docs/guides/production.md moves a type to another store, and rescues stranded events.
+ * Runs the SQL with which docs/examples/bank/README.md moves a type to another store, and rescues stranded events.
  *
  * @module
  */
@@ -15,7 +15,7 @@ import { PostgresServer, sql } from "../support/postgres.ts";
 import { copy, patient, StoreCluster } from "./store_cluster.ts";
 
 const manual = Deno.readTextFileSync(
-  new URL("../../docs/guides/production.md", import.meta.url),
+  new URL("../../docs/examples/bank/README.md", import.meta.url),
 );
 
 function scriptUnder(heading: string): string {

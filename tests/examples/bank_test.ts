@@ -1,5 +1,5 @@
 /**
- * Runs the commands of docs/guides/production.md.
+ * Runs the commands of docs/examples/bank/README.md.
  *
  * @module
  */
@@ -45,7 +45,7 @@ Deno.test("bank: the guide's commands move a shard to another database", {
     `${await server.newDatabase()}?host=${server.folder}`;
   const env = { A: await newUrl(), B: await newUrl(), DENO: Deno.execPath() };
   const options = { cwd: folder, env };
-  const guide = await Deno.readTextFile(`${folder}/../../guides/production.md`);
+  const guide = await Deno.readTextFile(`${folder}/README.md`);
   const [first, second, third, teller, copy, moved] = guide.match(
     /^deno run .*/gm,
   )!

@@ -28,7 +28,7 @@ const exported = {
 
 /** The only code block of a page that contains `text`. */
 function blockOf(page: string, text: string): string {
-  const guide = documents().find(({ path }) => path === `docs/guides/${page}`)!;
+  const guide = documents().find(({ path }) => path === `docs/${page}`)!;
   const found = examplesOf(guide).filter(({ code }) => code.includes(text));
   assert.equal(found.length, 1, text);
   return found[0]!.code;
@@ -104,7 +104,7 @@ Deno.test({
     `${terminal.cwd}/client.ts`,
     `import { connectOverlay, defineOverlay } from "rookery";
     const town = defineOverlay("town"), symmetric_key = ${key};
-    ${blockOf("overlays.md", "connectOverlay")}`,
+    ${blockOf("guides/overlays.md", "connectOverlay")}`,
   );
   await terminal.run(
     lan.host(0),
@@ -178,7 +178,7 @@ Deno.test({
     "in the guide to discovery, programs connect and the command joins them",
   ignore,
 }, async () => {
-  const block = (text: string) => blockOf("discovery.md", text);
+  const block = (text: string) => blockOf("guides/discovery.md", text);
   await using terminal = await terminals();
   await using lan = await segment(2);
   const [one, other] = [lan.host(0), lan.host(1)];
@@ -221,7 +221,7 @@ Deno.test({
     "in the guide to discovery, an interface or a route replaces the default route",
   ignore,
 }, async () => {
-  const block = (text: string) => blockOf("discovery.md", text);
+  const block = (text: string) => blockOf("guides/discovery.md", text);
   await using terminal = await terminals();
   await using lan = await segment(2);
   for (const host of lan.hosts) await host.ip("route", "del", "224.0.0.0/4");
@@ -234,10 +234,10 @@ Deno.test({
 
 Deno.test({
   name:
-    "in the guide to overlays, events cross between two hosts over IPv4 and IPv6",
+    "in the example with Python, events cross between two hosts over IPv4 and IPv6",
   ignore: ignore || needs("python3"),
 }, async () => {
-  const block = (text: string) => blockOf("overlays.md", text);
+  const block = (text: string) => blockOf("examples/python/README.md", text);
   await using terminal = await terminals();
   await using lan = await segment(2);
   const [one, other] = [lan.host(0), lan.host(1)];
