@@ -5,6 +5,7 @@
  * @module
  */
 import type { Waiting } from "../../api/durable_waiting.ts";
+import { inTime } from "../../ports/in_time.ts";
 import type { Clock } from "../../ports/world.ts";
 import type { Cause, Finding } from "../finding.ts";
 import type { Problems } from "../table.ts";
@@ -32,10 +33,7 @@ export class Recoveries {
     this.#checking ??= Promise.all(
       all.slice(0, checkedMax).map((it) => this.#endIfOver(it, source)),
     ).then(() => this.#checking = undefined);
-    const late = Promise.withResolvers<void>();
-    const timer = this.#clock.setTimeout(late.resolve, waitMs);
-    await Promise.race([this.#checking, late.promise]);
-    this.#clock.clearTimeout(timer);
+    await inTime(this.#clock, waitMs, this.#checking);
   }
 
   async #endIfOver(
