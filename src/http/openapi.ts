@@ -5,7 +5,7 @@
  */
 import { toJsonSchema } from "@valibot/to-json-schema";
 import { problemType, titles } from "../protocol/problem_document.ts";
-import { smallBodyBytesMax } from "./bodies/body.ts";
+import { smallBodyBytesMax } from "../protocol/request_body.ts";
 import { problemSchema } from "./bodies/problem.ts";
 import type { Answer, Route, Schema, Scope } from "./route.ts";
 import { version } from "./version.ts";

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { withoutUrlSecrets } from "./general/password.ts";
 
 export const problemType = "application/problem+json";
 
@@ -41,4 +42,43 @@ export function problemDocument(
 ): ProblemDocument {
   const title = titles[status] ?? "Error";
   return { type: "about:blank", title, status, detail };
+}
+
+interface ProblemDetails {
+  readonly headers?: Readonly<Record<string, string>>;
+  /** The wrong settings. */
+  readonly errors?: readonly object[];
+}
+
+/** An error that becomes a response. */
+export class Problem extends Error {
+  readonly status: number;
+  readonly #details: ProblemDetails;
+
+  constructor(status: number, detail: string, details: ProblemDetails = {}) {
+    // The detail may quote an error of the program.
+    super(withoutUrlSecrets(detail));
+    this.status = status;
+    this.#details = details;
+  }
+
+  toResponse(): Response {
+    const { status, message } = this, { headers, errors } = this.#details;
+    const document = { ...problemDocument(status, message), errors };
+    return new Response(JSON.stringify(document), {
+      status,
+      headers: {
+        ...headers,
+        "content-type": problemType,
+        "cache-control": "no-store",
+      },
+    });
+  }
+}
+
+/** For a request whose method is none of these. */
+export function wrongMethod(methods: readonly string[]): Problem {
+  const allow = methods.join(", ");
+  const detail = `Method not allowed. Use ${allow}`;
+  return new Problem(405, detail, { headers: { allow } });
 }

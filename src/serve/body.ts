@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { readJson } from "../http/bodies/body.ts";
 import type { Taken } from "../ports/http/node_listener.ts";
+import { readJson } from "../protocol/request_body.ts";
 import type { Service } from "./access.ts";
 import { checkWritable } from "./json.ts";
 import { Refusal, within } from "./refusal.ts";

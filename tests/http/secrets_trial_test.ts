@@ -15,8 +15,8 @@ import {
   sendTo,
 } from "xstate";
 import { routes } from "../../src/http/routes/mod.ts";
-import { methods } from "../../src/inspector/server/routes.ts";
-import { durableQuestions } from "../../src/inspector/watch/viewer_input.ts";
+import { routes as inspectorRoutes } from "../../src/inspector/server/routes.ts";
+import { durableRequest } from "../../src/inspector/watch/viewer_input.ts";
 import { isFullRun } from "../support/sim_scenario.ts";
 import { as, office, RestWorld, users } from "./rest_world.ts";
 
@@ -166,7 +166,8 @@ class Viewer {
   }
 
   async readInspector(): Promise<void> {
-    for (const [name, method] of Object.entries(methods)) {
+    for (const [pattern, handlers] of Object.entries(inspectorRoutes)) {
+      const name = pattern.replace("/:name", "");
       const path = `/inspector/${name}`;
       if (["stream", "viewers", "durable"].includes(name)) continue;
       if (name === "charts") {
@@ -175,7 +176,7 @@ class Viewer {
         }
       } else if (name === "busy") {
         assert.equal(await this.read(path, { viewer: "reader" }), 200, path);
-      } else if (method.includes("GET")) {
+      } else if (handlers.GET) {
         assert.equal(await this.read(path), 200, path);
       } else {
         const body = { action: "send", id: "x", event: { type: "get" } };
@@ -188,7 +189,10 @@ class Viewer {
   }
 
   async readKeys(): Promise<void> {
-    for (const what of durableQuestions) {
+    const kinds = durableRequest.options.flatMap((it): readonly string[] =>
+      it.entries.what.options
+    );
+    for (const what of kinds) {
       for (const id of ids) {
         const [type] = id.split("/");
         const body = {

@@ -51,28 +51,24 @@ interface Answer {
 
 Deno.test({
   name:
-    "an Elixir process can inspect Rookery's actors, and an unsupported protocol version is refused",
+    "an Elixir process can inspect Rookery's actors, and an invalid request is refused",
   ignore,
 }, async () => {
   await using pair = await connectedPair();
   const { beam, nodeAtom } = pair;
   const seen = await beam.eval(`
-    ask = fn version, what, args ->
-      GenServer.call({:rookery_inspector, ${nodeAtom}}, {:inspect, version, what, args})
-    end
-    {:ok, opened} = ask.(1, :open, "{}")
-    [_, viewer] = Regex.run(~r/"viewer":"([0-9a-f]+)"/, opened)
+    ask = fn json -> GenServer.call({:rookery_inspector, ${nodeAtom}}, json) end
+    {:ok, viewer} = ask.(~s({"what":"open"}))
     next = fn next, pieces ->
-      case ask.(1, :next, ~s({"viewer":"#{viewer}"})) do
+      case ask.(~s({"what":"next","viewer":#{viewer}})) do
         {:more, piece} -> next.(next, [pieces, piece])
         {:frame, piece} -> IO.iodata_to_binary([pieces, piece])
       end
     end
     frame = next.(next, [])
-    {:ok, "null"} = ask.(1, :close, ~s({"viewer":"#{viewer}"}))
-    {:error, :gone, _} = ask.(1, :next, ~s({"viewer":"#{viewer}"}))
-    {:error, :version, why} = ask.(2, :open, "{}")
-    {:error, :malformed, _} = GenServer.call({:rookery_inspector, ${nodeAtom}}, :state)
+    {:ok, "null"} = ask.(~s({"what":"close","viewer":#{viewer}}))
+    {:gone, _} = ask.(~s({"what":"next","viewer":#{viewer}}))
+    {:error, why} = ask.(:state)
     {String.contains?(frame, ~s("name":"processes")), why}`);
-  assert.equal(seen, '{true, "this node supports version 1 of the inspector"}');
+  assert.equal(seen, '{true, "The request is invalid"}');
 });

@@ -4,6 +4,7 @@
  * @module
  */
 import type { Endpoint } from "../../ports/world.ts";
+import { Problem } from "../../protocol/problem_document.ts";
 import {
   type Credentials,
   credentialsOf,
@@ -13,7 +14,6 @@ import {
 } from "./credentials.ts";
 import type { RestParts } from "../host.ts";
 import { freeFailures, Logins } from "./logins.ts";
-import { Problem } from "../bodies/problem.ts";
 import type { Route } from "../route.ts";
 import type { OverlayTokens } from "./tokens.ts";
 

@@ -4,8 +4,8 @@
  *
  * @module
  */
+import { Problem } from "../../protocol/problem_document.ts";
 import type { ResolvedHttp } from "../../protocol/settings/http.ts";
-import { Problem } from "../bodies/problem.ts";
 
 /** Added to every response that doesn't set them itself. */
 const securityHeaders: Readonly<Record<string, string>> = {

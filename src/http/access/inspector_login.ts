@@ -7,8 +7,9 @@
 import * as v from "valibot";
 import { SessionCookie } from "../../inspector/server/session_cookie.ts";
 import type { Endpoint } from "../../ports/world.ts";
+import { Problem } from "../../protocol/problem_document.ts";
+import { readValid } from "../../protocol/request_body.ts";
 import type { Access } from "./access.ts";
-import { readJson } from "../bodies/body.ts";
 import {
   basisOf,
   type Credentials,
@@ -17,14 +18,10 @@ import {
 } from "./credentials.ts";
 import { checkOwnPage } from "./guard.ts";
 import type { RestParts } from "../host.ts";
-import { Problem } from "../bodies/problem.ts";
 import { sessionMsMax, Sessions } from "./sessions.ts";
 
 /** Longest name, password or token; settings allow no longer ones. */
 const charsMax = 1_024;
-
-/** In bytes. Clients are not authenticated yet, so all their requests together must need little memory. */
-const bodyBytesMax = 4_096;
 
 const cookie = new SessionCookie("rookery", sessionMsMax / 1_000);
 
@@ -92,15 +89,8 @@ export class InspectorLogin {
    * @throws {Problem} 400, 401, 403 or 429.
    */
   async login(request: Request, peer: Endpoint): Promise<Response> {
-    const given = v.safeParse(
-      loginSchema,
-      await readJson(request, bodyBytesMax),
-    );
-    // The error doesn't repeat the input, because it contains a password.
-    if (!given.success) {
-      throw new Problem(400, "Expected {name, password} or {token}");
-    }
-    const { output } = given;
+    const invalid = "Expected {name, password} or {token}";
+    const output = await readValid(request, loginSchema, invalid);
     const credentials = "token" in output
       ? output
       : { user: output.name, password: output.password };

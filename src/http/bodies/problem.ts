@@ -7,13 +7,9 @@
 import * as v from "valibot";
 import { OverlayError } from "../../api/overlays.ts";
 import { RackMissingError } from "../../protocol/overlay/settings.ts";
-import {
-  problemDocument,
-  problemType,
-} from "../../protocol/problem_document.ts";
+import { Problem } from "../../protocol/problem_document.ts";
 import { SettingsError } from "../../protocol/settings/node.ts";
 import { TopologyError } from "../../api/topologies.ts";
-import { withoutUrlSecrets } from "../../protocol/general/password.ts";
 
 const wrongSetting = v.strictObject({
   setting: v.pipe(v.string(), v.description("The setting's path, with dots.")),
@@ -39,40 +35,14 @@ export const problemSchema = v.strictObject({
   ),
 });
 
-/** An error that becomes a response. */
-export class Problem extends Error {
-  readonly status: number;
-  readonly headers: Readonly<Record<string, string>>;
-  /** One line for each wrong setting. */
-  readonly lines: readonly string[];
-
-  constructor(
-    status: number,
-    detail: string,
-    more: {
-      readonly headers?: Readonly<Record<string, string>>;
-      readonly lines?: readonly string[];
-    } = {},
-  ) {
-    // The detail may quote an error of the program.
-    super(withoutUrlSecrets(detail));
-    this.status = status;
-    this.headers = more.headers ?? {};
-    this.lines = more.lines ?? [];
-  }
-
-  toResponse(): Response {
-    const { status, message, headers, lines } = this;
-    const errors = lines.map(settingOf);
-    const document = {
-      ...problemDocument(status, message),
-      ...(errors.length > 0 && { errors }),
-    };
-    return new Response(JSON.stringify(document), {
-      status,
-      headers: { ...headers, "content-type": problemType },
-    });
-  }
+/** Lists the wrong settings, one for each line. */
+export function settingsProblem(
+  status: number,
+  lines: readonly string[],
+): Problem {
+  return new Problem(status, lines.join("\n"), {
+    errors: lines.map(settingOf),
+  });
 }
 
 /** Translates an error of the node. Returns undefined for unexpected errors. */
@@ -80,8 +50,7 @@ export function problemOf(error: unknown): Problem | undefined {
   if (error instanceof Problem) return error;
   if (error instanceof SettingsError) {
     const status = error instanceof RackMissingError ? 412 : 409;
-    const { problems: lines } = error;
-    return new Problem(status, lines.join("\n"), { lines });
+    return settingsProblem(status, error.problems);
   }
   if (error instanceof OverlayError || error instanceof TopologyError) {
     return new Problem(statusOf(error.reason), error.message);

@@ -13,8 +13,8 @@ import {
 } from "../../protocol/messaging/directory.ts";
 import { idInHeader } from "../../protocol/messaging/request_ids.ts";
 import { reasonOf } from "../../protocol/general/reason.ts";
-import { largeBodyBytesMax } from "../bodies/body.ts";
-import { Problem } from "../bodies/problem.ts";
+import { Problem } from "../../protocol/problem_document.ts";
+import { largeBodyBytesMax } from "../../protocol/request_body.ts";
 import { jsonOfValue } from "../bodies/value_json.ts";
 import type { RestHost } from "../host.ts";
 import { type Call, type Route, route } from "../route.ts";

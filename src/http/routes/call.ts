@@ -3,11 +3,11 @@
  *
  * @module
  */
-import { largeBodyBytesMax } from "../bodies/body.ts";
+import { Problem } from "../../protocol/problem_document.ts";
 import * as v from "valibot";
 import { ActorError, type ActorErrorCode } from "../../api/erlang.ts";
+import { largeBodyBytesMax } from "../../protocol/request_body.ts";
 import { type Encodable, format, type Term } from "../../wire/etf/mod.ts";
-import { Problem } from "../bodies/problem.ts";
 import { type Call, type Route, route } from "../route.ts";
 import * as schemas from "../bodies/schemas.ts";
 import { jsonOfTerm } from "../bodies/term_json.ts";

@@ -6,14 +6,14 @@
 import * as v from "valibot";
 import { statisticsWindows } from "../../metrics/statistics.ts";
 import { writtenSettings } from "../../protocol/overlay/written_settings.ts";
+import { Problem } from "../../protocol/problem_document.ts";
+import { largeBodyBytesMax } from "../../protocol/request_body.ts";
 import { digestBody, publish } from "../bodies/digest.ts";
 import {
   overlayDocument,
   overlayReply,
   overlaySettings,
 } from "../bodies/overlay_replies.ts";
-import { largeBodyBytesMax } from "../bodies/body.ts";
-import { Problem } from "../bodies/problem.ts";
 import { type Call, type Route, route } from "../route.ts";
 import * as schemas from "../bodies/schemas.ts";
 

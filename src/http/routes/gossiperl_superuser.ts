@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { Problem } from "../bodies/problem.ts";
+import { settingsProblem } from "../bodies/problem.ts";
 import { type Route, route } from "../route.ts";
 import * as schemas from "../bodies/schemas.ts";
 
@@ -60,7 +60,7 @@ export const superuserRoutes: readonly Route[] = [
       const lines = result.problems.map(({ line, column, message }) =>
         `${line}:${column} ${message}`
       );
-      throw new Problem(500, lines.join("\n"), { lines });
+      throw settingsProblem(500, lines);
     },
   }),
 ];

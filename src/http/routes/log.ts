@@ -3,9 +3,9 @@
  *
  * @module
  */
+import { Problem } from "../../protocol/problem_document.ts";
 import { logLevelsSchema } from "../../protocol/settings/logging.ts";
 import type { LogControl, RestParts } from "../host.ts";
-import { Problem } from "../bodies/problem.ts";
 import { type Route, route } from "../route.ts";
 import * as schemas from "../bodies/schemas.ts";
 

@@ -5,9 +5,9 @@
  */
 import type { NodeEvent } from "../../api/events.ts";
 import { waitUpTo } from "../../ports/wait_up_to.ts";
-import { largeBodyBytesMax } from "../bodies/body.ts";
+import { Problem } from "../../protocol/problem_document.ts";
+import { largeBodyBytesMax } from "../../protocol/request_body.ts";
 import { eventBody, eventDocument, publish } from "../bodies/digest.ts";
-import { Problem } from "../bodies/problem.ts";
 import * as schemas from "../bodies/schemas.ts";
 import { type Call, type Route, route } from "../route.ts";
 

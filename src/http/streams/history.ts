@@ -9,9 +9,9 @@
  */
 import type { Clock, Random } from "../../ports/world.ts";
 import { FairSlots } from "../../protocol/general/fair_slots.ts";
+import { Problem } from "../../protocol/problem_document.ts";
 import { hexOf } from "../../wire/built_ins.ts";
 import type { Principal } from "../access/credentials.ts";
-import { Problem } from "../bodies/problem.ts";
 
 /** Open streams for a node. */
 export const readersMax = 256;

@@ -15,7 +15,7 @@ import type {
   DurableType,
 } from "../watch/durable.ts";
 import type { Json } from "../watch/frame.ts";
-import { hostMs, inTime, type Peers } from "./peers.ts";
+import { fromHost, hostMs, type Peers } from "./peers.ts";
 
 /** Hosts that are asked for a type, one after the other, until one answers. */
 const askedMax = 2;
@@ -105,12 +105,8 @@ function otherTypes(
     let problem = "";
     for (const host of hosts.slice(0, askedMax)) {
       try {
-        const type = await inTime(
-          node.clock,
-          host,
-          typeOn(host, name),
-          typesMs,
-        );
+        const asked = typeOn(host, name);
+        const type = await fromHost(node.clock, host, asked, typesMs);
         return { ...type, isRemote: true };
       } catch (error) {
         problem = reasonOf(error);

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { inTime } from "../../ports/in_time.ts";
 import type { Clock } from "../../ports/world.ts";
 import type { DurableRequest } from "../watch/durable.ts";
 import type { Json } from "../watch/frame.ts";
@@ -17,20 +18,13 @@ export interface Peers {
 }
 
 /** Rejects if the node hasn't answered within that time. */
-export async function inTime<Answer>(
+export function fromHost<Answer>(
   clock: Clock,
   node: string,
   answer: Promise<Answer>,
   ms: number = hostMs,
 ): Promise<Answer> {
-  const late = Promise.withResolvers<never>();
-  const timer = clock.setTimeout(
-    () => late.reject(new Error(`${node} doesn't answer`)),
-    ms,
-  );
-  try {
-    return await Promise.race([answer, late.promise]);
-  } finally {
-    clock.clearTimeout(timer);
-  }
+  return inTime(clock, ms, answer, () => {
+    throw new Error(`${node} doesn't answer`);
+  });
 }

@@ -3,6 +3,7 @@
  * read the one before, and an id with which it can change its options.
  * @module
  */
+import { inTime } from "../../ports/in_time.ts";
 import type { Clock, Random } from "../../ports/world.ts";
 import { FairSlots } from "../../protocol/general/fair_slots.ts";
 import { reasonOf } from "../../protocol/general/reason.ts";
@@ -129,11 +130,13 @@ export class FrameStreams {
     use: Use,
   ): AsyncGenerator<string, void> {
     yield `retry: ${retryMs}\n\n${eventText("hello", { viewer: id })}`;
+    const { clock } = this.#parts;
     let reason = "";
     try {
       while (true) {
         const next = viewing.next();
-        while (await this.#isQuiet(next)) yield ": alive\n\n";
+        const isReady = next.then(() => true);
+        while (!await inTime(clock, keepAliveMs, isReady)) yield ": alive\n\n";
         const frame = await next;
         if (frame === undefined) break;
         yield `event: frame\ndata: ${frame}\n\n`;
@@ -146,19 +149,6 @@ export class FrameStreams {
     }
     reason = this.#farewell ?? (reason || "The stream has ended");
     yield eventText("bye", { reason });
-  }
-
-  /** Resolves to false when a frame is ready, or to true after an idle interval. */
-  #isQuiet(next: Promise<unknown>): Promise<boolean> {
-    const { clock } = this.#parts;
-    return new Promise((resolve) => {
-      const timer = clock.setTimeout(() => resolve(true), keepAliveMs);
-      const done = () => {
-        clock.clearTimeout(timer);
-        resolve(false);
-      };
-      next.then(done, done);
-    });
   }
 }
 

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { problem } from "./problem.ts";
+import { Problem } from "../../protocol/problem_document.ts";
 
 /**
  * Returns an error response if the host name is unknown or the request comes from a page of another origin.
@@ -17,10 +17,10 @@ export function refusalOf(
 ): Response | undefined {
   const { hostname, origin, pathname } = new URL(url);
   if (!isLoopback(hostname) && !hosts.includes(hostname)) {
-    return problem(
+    return new Problem(
       421,
       `Unknown host name ${hostname}. To allow it, add it to the option hosts`,
-    );
+    ).toResponse();
   }
   const from = headers.get("origin");
   const site = headers.get("sec-fetch-site") ?? "none";
@@ -30,7 +30,8 @@ export function refusalOf(
   const isNavigation = method === "GET" && from === null &&
     isPagePath(pathname) && headers.get("sec-fetch-mode") === "navigate";
   if (isOwn || isNavigation) return undefined;
-  return problem(403, "Only the inspector's own page may send this request");
+  return new Problem(403, "Only the inspector's own page may send this request")
+    .toResponse();
 }
 
 /**

@@ -5,9 +5,10 @@
  * @module
  */
 import type { Random } from "../../ports/world.ts";
+import { Problem } from "../../protocol/problem_document.ts";
+import { readJson, tinyBodyBytesMax } from "../../protocol/request_body.ts";
 import { placeholderProblem } from "../../protocol/settings/placeholders.ts";
 import { hexOf } from "../../wire/built_ins.ts";
-import { objectOf, problem } from "./problem.ts";
 import { SessionCookie } from "./session_cookie.ts";
 
 /** Shortest token. Attempts are not limited, so it must be hard to guess. */
@@ -52,7 +53,9 @@ export class TokenLogin {
     }
     if (request.method !== "POST") return undefined;
     if (pathname.endsWith("/inspector/login")) {
-      return await this.#login(request);
+      return await this.#login(request).catch((error: Problem) =>
+        error.toResponse()
+      );
     }
     if (pathname.endsWith("/inspector/logout")) return this.#logout(request);
     return undefined;
@@ -69,9 +72,7 @@ export class TokenLogin {
   }
 
   async #login(request: Request): Promise<Response> {
-    const body = await objectOf(request);
-    if (body instanceof Response) return body;
-    const { token } = body as { readonly token?: unknown };
+    const { token } = Object(await readJson(request, tinyBodyBytesMax));
     if (typeof token !== "string" || !this.#isRight(token)) return wrong();
     const headers = { "set-cookie": this.#begin(request) };
     return new Response(null, { status: 204, headers });
@@ -108,5 +109,5 @@ export class TokenLogin {
 }
 
 function wrong(): Response {
-  return problem(401, "Wrong token");
+  return new Problem(401, "Wrong token").toResponse();
 }

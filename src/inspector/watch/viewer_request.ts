@@ -5,6 +5,7 @@
  * @module
  */
 import { type AnyRef, logicOf } from "../../otp/mod.ts";
+import { inTime } from "../../ports/in_time.ts";
 import { postponedOf } from "../../xstate/postpone/queue.ts";
 import { typesOf } from "../../xstate/requests.ts";
 import type { Clock } from "../../ports/world.ts";
@@ -43,15 +44,9 @@ export function sendToKey(
 }
 
 async function sentOf(answer: Promise<Answered>, clock: Clock): Promise<Sent> {
-  const late = Promise.withResolvers<void>();
-  const timer = clock.setTimeout(late.resolve, answerMs);
-  try {
-    const answered = await Promise.race([answer, late.promise]);
-    if (!answered) return { isPending: true };
-    return answered.isReply ? { reply: jsonOf(answered.value) } : {};
-  } finally {
-    clock.clearTimeout(timer);
-  }
+  const answered = await inTime(clock, answerMs, answer);
+  if (!answered) return { isPending: true };
+  return answered.isReply ? { reply: jsonOf(answered.value) } : {};
 }
 
 /** Sends an event to an actor of the tree, with a `reply` like that of an `ask`. */

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import * as v from "valibot";
 import { assign, createActor, createMachine } from "xstate";
 import type { KeyedHandle } from "../../../src/keyed/handle.ts";
 import {
@@ -22,7 +23,7 @@ import type {
   NoPreview,
   Preview,
 } from "../../../src/inspector/watch/source.ts";
-import { durableOf } from "../../../src/inspector/watch/viewer_input.ts";
+import { durableRequest } from "../../../src/inspector/watch/viewer_input.ts";
 import { VirtualClock } from "../../../src/sim/mod.ts";
 import { cluster } from "../../support/sim_cluster.ts";
 import { connecting } from "../../support/sim_distribution.ts";
@@ -66,7 +67,8 @@ async function hostRooms(keys: readonly string[], idleMs?: number) {
             asked.push(host);
             return silent.has(host)
               ? new Promise(() => {})
-              : answers.get(host)!(durableOf(request)!, () => "chart");
+              : answers.get(host)!(v.parse(durableRequest, request)!, () =>
+                "chart");
           },
           actor: (_, key) => node.actor("room", key) as unknown as KeyedHandle,
         }),

@@ -3,9 +3,9 @@ import { postpone } from "rookery";
 import { inspectSystem } from "rookery/inspector";
 import { simulation } from "rookery/sim";
 import { createActor, createMachine } from "xstate";
+import { problemsOf } from "../../../src/inspector/server/cluster.ts";
 import type { CurrentProblem } from "../../../src/problems/table.ts";
 import { problemReader } from "../../../src/inspector/node/problem_table.ts";
-import { problemsOf } from "../../../src/inspector/server/cluster_problems.ts";
 import type { AnyRef } from "../../../src/otp/mod.ts";
 import { start } from "../../node/nodes.ts";
 import { requestFor } from "../server/site.ts";
@@ -105,7 +105,7 @@ Deno.test("nodes that are silent, fail or aren't asked are unknown", async () =>
         { length: 129 },
         (_, at) => ({ name: `${at}`, isSelf: at === 0 }),
       ),
-    source: (name) => ({ problems: () => answer(name) }) as never,
+    source: (name) => ({ problems: () => answer(name!) }) as never,
   }, true));
   assert.equal(tables.length, 129);
   assert.deepEqual(

@@ -4,13 +4,10 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import {
-  argsBytesMax,
-  inspectorVersion,
   pieceBytesMax,
   replyOf,
   replyTerm,
-  requestOf,
-  requestTerm,
+  requestBytesMax,
 } from "../../../src/inspector/node/request.ts";
 import {
   idleMsMax,
@@ -229,8 +226,7 @@ Deno.test("viewers are limited for each node, so that others get some too", asyn
     nodes.node = node;
     for (let i = 0; i < remoteViewersPerNodeMax; i++) await remote.open();
     await assert.rejects(remote.open(), {
-      message:
-        /^b@there refused the inspector: too many viewers: at most 16 for each node, and 32 in all$/,
+      message: /^Too many viewers: at most 16 for each node, and 32 in all$/,
     });
   }
   assert.equal(source.viewings, remoteViewersMax);
@@ -249,23 +245,11 @@ Deno.test("end() disconnects all viewers", async () => {
   assert.equal(source.viewings, 0);
 });
 
-Deno.test("a node with another version of the protocol is reported", async () => {
-  const request = tuple(
-    ...[atom("inspect"), inspectorVersion + 1, atom("open"), new Uint8Array(0)],
-  ) as Term;
-  const { viewers } = new TestNodes();
-  const answer = await new Promise<Term>((resolve) =>
-    viewers.answer(request, resolve, "a@here")
-  );
-  assert.deepEqual(replyOf(answer), {
-    type: "error",
-    code: "version",
-    why: "this node supports version 1 of the inspector",
-  });
-  const { remote } = new TestNodes(() => answer);
-  await assert.rejects(remote.open(), {
-    message:
-      "b@there refused the inspector: this node supports version 1 of the inspector",
+Deno.test("a failure on the other node is an error, and no empty answer", async () => {
+  const { remote, source } = new TestNodes();
+  source.durable = () => Promise.reject(new Error("the store is down"));
+  await assert.rejects(remote.durable({ what: "list", type: "order" }), {
+    message: /the store is down/,
   });
 });
 
@@ -301,17 +285,20 @@ Deno.test("every request gets a valid reply, and invalid ones have no effect", a
         "x",
       ),
       fc.oneof(
-        fc.json(),
+        fc.jsonValue(),
         fc.constantFrom(
-          '{"viewer":{"toString":1}}',
-          '{"key":{"toString":1}}',
-          '{"viewer":"v1","configure":{"selected":1}}',
-          '{"action":"crash","id":[]}',
+          { viewer: { toString: 1 } },
+          { key: { toString: 1 } },
+          { viewer: "v1", chosen: { selected: 1 } },
+          { action: { action: "crash", id: [] } },
+          {
+            action: { action: "crash", id: "x" },
+            more: "x".repeat(requestBytesMax),
+          },
         ),
-        fc.constant(JSON.stringify("x".repeat(argsBytesMax))),
       ),
     ).map(([what, args]) =>
-      tuple(atom("inspect"), inspectorVersion, atom(what), toTerm(args)) as Term
+      toTerm(JSON.stringify({ ...Object(args), what })) as Term
     ),
   );
   await fc.assert(
@@ -350,8 +337,8 @@ Deno.test("a frame with a line break or invalid UTF-8 is refused", async () => {
   for (const text of ["{}\n\nevent: bye", "{}\r", "\xff"]) {
     const bytes = Uint8Array.from(text, (char) => char.charCodeAt(0));
     const answers = [
-      replyTerm({ type: "ok", value: { viewer: "v" } }),
-      replyTerm({ type: "frame", piece: bytes }),
+      replyTerm("ok", '"v"'),
+      replyTerm("frame", bytes),
     ];
     const { remote } = new TestNodes(() => answers.shift()!);
     assert.equal(await (await remote.open()).next(), undefined);
@@ -359,9 +346,9 @@ Deno.test("a frame with a line break or invalid UTF-8 is refused", async () => {
 });
 
 Deno.test("a frame that never ends is given up, however small its pieces are", async () => {
-  const opened = replyTerm({ type: "ok", value: { viewer: "v" } });
+  const opened = replyTerm("ok", '"v"');
   for (const [bytes, pieces] of [[1_048_576, 32], [1, 256], [0, 256]]) {
-    const piece = replyTerm({ type: "more", piece: new Uint8Array(bytes!) });
+    const piece = replyTerm("more", new Uint8Array(bytes!));
     let calls = 0;
     const { remote } = new TestNodes(() => calls++ === 0 ? opened : piece);
     assert.equal(await (await remote.open()).next(), undefined);
@@ -377,22 +364,4 @@ Deno.test("unknown options are ignored", async () => {
   await settled();
   assert.deepEqual(source.chosen, [{ selected: "x:1", facts: false }]);
   viewers.end();
-});
-
-Deno.test("requests and replies survive encoding and decoding", () => {
-  const configureRequest = {
-    what: "configure",
-    args: { viewer: "v", chosen: {} },
-  } as const;
-  assert.deepEqual(requestOf(requestTerm(configureRequest)), configureRequest);
-  const answers = [
-    { type: "ok", value: { a: [1, null] } },
-    { type: "more", piece: new Uint8Array([1]) },
-    { type: "none" },
-    { type: "ended" },
-    { type: "error", code: "busy", why: "ä" },
-  ] as const;
-  for (const answer of answers) {
-    assert.deepEqual(replyOf(replyTerm(answer)), answer);
-  }
 });

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { overviewsOf } from "../../../src/inspector/server/overviews.ts";
+import { overviewsOf } from "../../../src/inspector/server/cluster.ts";
 import type { InspectorSource } from "../../../src/inspector/watch/source.ts";
 import { simulation } from "../../../src/sim/mod.ts";
 
@@ -15,7 +15,7 @@ Deno.test("the overview names a node that doesn't answer, and leaves out those w
   const overviews = await sim.settle(overviewsOf({
     clock: sim.clock,
     nodes: () => Object.keys(sources).map((name) => ({ name, isSelf: false })),
-    source: (name) => sources[name] as InspectorSource | undefined,
+    source: (name) => sources[name!] as InspectorSource | undefined,
   }));
   assert.deepEqual(overviews, [{
     node: "silent",

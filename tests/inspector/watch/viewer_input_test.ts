@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
+import * as v from "valibot";
 import {
-  actionOf,
-  durableOf,
-  previewedOf,
-  viewerOptionsOf,
+  actorAction,
+  durableRequest,
+  previewRequest,
+  viewerOptions,
 } from "../../../src/inspector/watch/viewer_input.ts";
 
 Deno.test("a viewer's event keeps all its fields, whatever their names", () => {
@@ -11,13 +12,13 @@ Deno.test("a viewer's event keeps all its fields, whatever their names", () => {
   const sent = { id: "order/1", event: JSON.parse(text) };
   const action = { action: "send", ...sent };
   const request = { what: "send", ...sent };
-  assert.deepEqual(previewedOf(sent), sent);
-  assert.deepEqual(actionOf(action), action);
-  assert.deepEqual(durableOf(request), request);
+  assert.deepEqual(v.parse(previewRequest, sent), sent);
+  assert.deepEqual(v.parse(actorAction, action), action);
+  assert.deepEqual(v.parse(durableRequest, request), request);
 });
 
 Deno.test("a viewer's options contain only known fields that were given", () => {
-  assert.deepEqual(viewerOptionsOf({ selected: null, x: 1 }), {
+  assert.deepEqual(v.parse(viewerOptions, { selected: null, x: 1 }), {
     selected: null,
   });
 });
@@ -32,5 +33,5 @@ Deno.test("invalid requests about durable actors are refused", () => {
     { what: "send", id: "order/1", event: { type: "" } },
     { what: "send", id: "order/1", event: { type: "xstate.stop" } },
   ];
-  assert.deepEqual(requests.filter(durableOf), []);
+  assert.deepEqual(requests.filter((it) => v.is(durableRequest, it)), []);
 });

@@ -3,11 +3,15 @@
  *
  * @module
  */
-import { jsonFaultPlace } from "../../protocol/general/reason.ts";
-import { hasRoundedInteger } from "../../protocol/general/rounding.ts";
-import { readBytes } from "../../wire/bytes.ts";
-import { documentText } from "../../wire/text.ts";
-import { Problem } from "./problem.ts";
+import * as v from "valibot";
+import { jsonFaultPlace } from "./general/reason.ts";
+import { hasRoundedInteger } from "./general/rounding.ts";
+import { Problem } from "./problem_document.ts";
+import { readBytes } from "../wire/bytes.ts";
+import { documentText } from "../wire/text.ts";
+
+/** In bytes, for options or a login. Clients are not authenticated yet, so all their requests together must need little memory. */
+export const tinyBodyBytesMax = 4_096;
 
 /** In bytes, for routes that take a few short values. */
 export const smallBodyBytesMax = 16_384;
@@ -59,4 +63,20 @@ async function readText(
   const text = documentText(bytes);
   if (text === undefined) throw new Problem(400, "The body is not UTF-8");
   return text;
+}
+
+/**
+ * Reads a body of this shape. The error doesn't quote it, since it may have a password.
+ *
+ * @throws {Problem} 400 with the text `invalid`, or as {@linkcode readJson} does.
+ */
+export async function readValid<Value>(
+  request: Request,
+  schema: v.GenericSchema<unknown, Value>,
+  invalid: string,
+  bytesMax: number = tinyBodyBytesMax,
+): Promise<Value> {
+  const parsed = v.safeParse(schema, await readJson(request, bytesMax));
+  if (parsed.success) return parsed.output;
+  throw new Problem(400, invalid);
 }
