@@ -26,6 +26,7 @@ export interface Local {
   readonly host: {
     accept(batch: Batch, reply: Reply): void;
     receive(batch: Batch): Promise<readonly Outcome[]>;
+    fullnessWith(id: string, count: number): number;
     watch(
       id: string,
       seq: number,
@@ -102,6 +103,11 @@ export class Router {
     return this.#links.hostsOf(type).includes(this.#links.node)
       ? nodes.filter((node) => sharing.has(node))
       : nodes;
+  }
+
+  /** How full an actor would be if it postponed so many further events, as far as this node knows. */
+  fullnessWith(id: string, count: number): number {
+    return this.#local()?.host.fullnessWith(id, count) ?? 0;
   }
 
   /** The host of this node, if the address leads there. */

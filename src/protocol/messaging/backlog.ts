@@ -13,6 +13,9 @@ export const SHARE_MAX = EVENTS_MAX / 4;
 /** Limit of the waiting calls for one recipient. From as many waiting events on, `send` returns false. */
 export const WAITING_MAX = 1_024;
 
+/** From this part of an actor's room for postponed events on, `send` returns false. The rest is for senders that only slow down. */
+export const FULLNESS_MAX = 0.5;
+
 /** Counts the events and calls that wait, by recipient. */
 export class Backlog {
   readonly #counts = new Map<string, { event: number; call: number }>();
@@ -38,9 +41,13 @@ export class Backlog {
     if (counts.event + counts.call === 0) this.#counts.delete(to);
   }
 
+  eventsFor(to: string): number {
+    return this.#counts.get(to)?.event ?? 0;
+  }
+
   /** Whether the senders of events for this recipient should pause. */
   isBehind(to: string): boolean {
-    return (this.#counts.get(to)?.event ?? 0) >= WAITING_MAX ||
+    return this.eventsFor(to) >= WAITING_MAX ||
       this.#events >= EVENTS_MAX / 2;
   }
 }
