@@ -17,6 +17,7 @@ export interface Event {
 
 interface State {
   readonly id: string;
+  readonly type: string;
   readonly transitions: ReadonlyMap<string, readonly Transition[]>;
   readonly states: Readonly<Record<string, State>>;
 }
@@ -25,6 +26,8 @@ interface State {
 interface Use {
   readonly state: State;
   readonly eventType: string;
+  /** Set if XState selects only this transition for that type while the state is active, and runs no guard of the program. */
+  readonly selected: readonly Transition[] | undefined;
 }
 
 export interface MachineSnapshot {
@@ -66,16 +69,22 @@ function usesIn(root: State): readonly Use[] {
   if (found) return found;
   const uses: Use[] = [];
   // The machine's own map by ids would lack one of two states with the same id.
-  const visit = (state: State): void => {
-    const transitions = [...state.transitions.values()].flat().map(asWritten);
-    for (const transition of transitions) {
-      if (!isPostpone(transition)) continue;
-      checkPostpone(transition, state.id);
-      uses.push({ state, eventType: transition.eventType! });
+  const visit = (state: State, isInParallel: boolean): void => {
+    for (const [eventType, transitions] of state.transitions) {
+      for (const [at, transition] of transitions.map(asWritten).entries()) {
+        if (!isPostpone(transition)) continue;
+        checkPostpone(transition, state.id);
+        const isCertain = at === 0 && state.type === "atomic" &&
+          !isInParallel && transition.guard === postponeTransition.guard;
+        const selected = isCertain ? [transitions[0]!] : undefined;
+        uses.push({ state, eventType, selected });
+      }
     }
-    Object.values(state.states).forEach(visit);
+    for (const each of Object.values(state.states)) {
+      visit(each, isInParallel || state.type === "parallel");
+    }
   };
-  visit(root);
+  visit(root, false);
   known.set(root, uses);
   return uses;
 }
@@ -124,7 +133,8 @@ export function postponesOf(
   snapshot: MachineSnapshot,
   event: Event,
 ): readonly Transition[] | undefined {
-  if (!mayPostpone(snapshot, event.type)) return none;
+  const certain = certainPostponesOf(snapshot, event.type);
+  if (certain) return certain;
   const select = (): readonly Transition[] =>
     snapshot.machine.getTransitionData(snapshot, event);
   try {
@@ -143,12 +153,19 @@ export function postponesByName(
     !!postponesOf(snapshot, event)?.some(({ eventType }) => eventType !== "*");
 }
 
-/** Whether an active state has `postpone` for this type or for a wildcard. If none has, no guard needs to run. */
-function mayPostpone(snapshot: MachineSnapshot, type: string): boolean {
-  return usesIn(snapshot.machine.root).some(({ state, eventType }) =>
-    (eventType === type || eventType.endsWith("*")) &&
-    snapshot._nodes.includes(state)
-  );
+/** The result of `postponesOf` for all events of a type. Undefined if the machine must be asked, since a guard may decide. */
+export function certainPostponesOf(
+  snapshot: MachineSnapshot,
+  type: string,
+): readonly Transition[] | undefined {
+  let found: readonly Transition[] | undefined = none;
+  for (const { state, eventType, selected } of usesIn(snapshot.machine.root)) {
+    if (eventType !== type && !eventType.endsWith("*")) continue;
+    if (!snapshot._nodes.includes(state)) continue;
+    if (selected && eventType === type) return selected;
+    found = undefined;
+  }
+  return found;
 }
 
 /** The handler of a proxy for an event. It notes whether a guard looks at more than the event's type. */
