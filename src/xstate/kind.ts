@@ -10,6 +10,7 @@ import {
   fromPromise,
   fromTransition,
 } from "xstate";
+import { Attached } from "./attached.ts";
 import type { AnyRef, Logic } from "./logic.ts";
 import { logicOf } from "./system.ts";
 
@@ -26,7 +27,8 @@ export type LogicKind =
   | "transition"
   | "other";
 
-const marks = new WeakMap<object, OwnKind>();
+/** Logic that inherits from marked logic has its mark. */
+const marks = new Attached<OwnKind>();
 
 /** XState doesn't mark its logic, but each of its functions always returns the same code. */
 const codes = new Map<string, LogicKind>([
@@ -50,19 +52,19 @@ export function kindOf(ref: AnyRef): LogicKind {
 
 /** Advanced. Returns what kind of actor logic `logic` is, such as `machine`, `promise` or `supervisor`. */
 export function kindOfLogic(logic: Logic): LogicKind {
+  const kind = marks.get(logic) ?? ("root" in logic && "machine");
+  if (kind) return kind;
   for (
     let made: object | null = logic;
     made;
     made = Object.getPrototypeOf(made)
   ) {
     // After {@linkcode crash}, an actor's logic inherits from the original one.
-    const mark = marks.get(made);
-    if (mark) return mark;
     const kind = Object.hasOwn(made, "transition") &&
       codes.get(codeOf(made as Logic));
     if (kind) return kind;
   }
-  return "root" in logic ? "machine" : "other";
+  return "other";
 }
 
 function codeOf({ transition }: Pick<Logic, "transition">): string {

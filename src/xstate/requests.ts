@@ -107,7 +107,9 @@ export function requestFor(value: any): Request | undefined {
 /** Gives an asked event its `reply`. */
 function offerReply(event: any, request: Request): void {
   // A function, so that printing or comparing an event doesn't walk through the node.
-  event[REQUEST] = (): Request => request;
+  const find = (): Request => request;
+  // Not assigned as a literal, which V8 would allocate among the old objects, where it keeps the request alive.
+  event[REQUEST] = find;
   // In V8, this takes half the time of `defineProperty`.
   if (request.isRequest) defineGetter.call(event, "reply", get);
   else Reflect.defineProperty(event, "reply", unlisted);
@@ -128,7 +130,7 @@ export function passReply(given: any, logic?: object): void {
   // An input may be a proxy that has every method.
   if (!given || !Object.hasOwn(given, REQUEST)) return;
   const request = requestFor(given)!;
-  if (logic && typesOf(logic).has(given.type)) request.isRequest = true;
+  if (logic) request.isRequest ||= typesOf(logic).has(given.type);
   if (!("reply" in given)) Reflect.defineProperty(given, "reply", unlisted);
 }
 

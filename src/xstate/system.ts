@@ -74,21 +74,32 @@ class Tree implements TreeHooks {
 
   started(ref: AnyRef): void {
     this.track(ref);
-    this.lifecycle.record({ type: "started", path: pathOf(ref) }, ref);
+    const path = stateOf(ref).path = pathOf(ref);
+    this.lifecycle.record({ type: "started", path }, ref);
   }
 
   ended(ref: AnyRef): void {
-    const parent = parentOf(ref);
     // An actor that ends in the middle of a step gets here more than once.
-    if ((parent ? findState(parent)?.children : this.roots)?.delete(ref)) {
-      this.lifecycle.record(endEventOf(ref), ref);
-    }
+    if (this.#untrack(ref)) this.lifecycle.record(endEventOf(ref), ref);
     dispose(ref);
+    if (!findState(ref)?.children) return;
     if (!hasEndedInOrder(ref)) return reap(ref);
     for (const child of childrenOf(ref).toReversed()) {
       (child as unknown as ActorInternals)._stop();
       freeSystemIds(child);
     }
+  }
+
+  /** Returns whether the actor was tracked. */
+  #untrack(ref: AnyRef): boolean {
+    const parent = parentOf(ref);
+    if (!parent) return this.roots.delete(ref);
+    const state = findState(parent);
+    if (!state?.children?.has(ref)) return false;
+    // A set that lasts would keep its former members alive; see `protocol/general/brief_map.ts`.
+    if (state.children.size === 1) state.children = undefined;
+    else state.children.delete(ref);
+    return true;
   }
 }
 
@@ -186,7 +197,8 @@ export function inputOf(ref: AnyRef): unknown {
  */
 export function pathOf(ref: AnyRef): string {
   const parent = parentOf(ref);
-  return parent ? childPath(parent, ref.id) : rootName(ref);
+  return findState(ref)?.path ??
+    (parent ? childPath(parent, ref.id) : rootName(ref));
 }
 
 /** XState 5.33.4's name for a machine without an id. */

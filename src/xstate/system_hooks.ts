@@ -160,8 +160,10 @@ function _relay(
 
 function _register(this: System, sessionId: string, ref: AnyRef): string {
   const { base, tree } = this[HOOKS];
-  tree?.started(ref);
-  return base._register(sessionId, ref);
+  // XState never reads its own table of actors, and each replaced version of that would keep ended actors from dying young.
+  if (!tree) return base._register(sessionId, ref);
+  tree.started(ref);
+  return sessionId;
 }
 
 function _unregister(this: System, ref: AnyRef): void {
