@@ -43,7 +43,9 @@ hooks.reviewReplies = reviewReplies;
 
 function repliesIn(state: unknown, valuesMax: number): ReadonlySet<object> {
   const all = functionsIn(state, valuesMax, true);
-  return new Set(all.filter((each) => REQUEST in each));
+  return new Set(
+    all.filter((each) => REQUEST in each && requestFor(each)!.dropped),
+  );
 }
 
 /** Searches so many values. With `entersActors`, also the states of the XState actors that still run. */

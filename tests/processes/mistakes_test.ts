@@ -297,12 +297,16 @@ Deno.test("a reply that fails after its caller has left is reported, unless it w
     on: {
       aborts: after(({ reason }) => reason),
       fails: after(() => new Error("too late")),
+      // Hosts of durable actors have an error of this name, which is no failure.
+      named: after(() => Object.assign(new Error("own"), { name: "TryAgain" })),
     },
   });
   await assert.rejects(it.ask("aborts"), { code: "timeout" });
   assert.doesNotMatch(await it.log(), /no caller/);
   await assert.rejects(it.ask("fails"), { code: "timeout" });
   assert.match(await it.log(), /no caller waits.*too late/);
+  await assert.rejects(it.ask("named"), { code: "timeout" });
+  assert.match(await it.log(), /no caller waits.*own/);
 });
 
 const handedOver: Record<string, (it: any) => unknown> = {
