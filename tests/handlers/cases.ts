@@ -289,6 +289,32 @@ test(
   },
 );
 
+test(
+  kinds,
+  "a URL is copied, so a refusal undoes a change to it",
+  async (cluster) => {
+    const { actor } = await alone(
+      cluster,
+      fromHandlers({
+        context: { url: new URL("https://shop.example/") },
+        handlers: {
+          set: ({ context }, { url }: any) => void (context.url = url),
+          spoil: (
+            { context, refuse },
+          ) => (context.url.hash = "x", refuse("no")),
+          get: ({ context }) => context.url.href,
+        },
+      }),
+    );
+    const url = new URL("https://shop.example/tea");
+    await cluster.settle(actor.ask({ type: "set", url }));
+    await assert.rejects(cluster.settle(actor.ask({ type: "spoil" })), {
+      reason: "no",
+    });
+    assert.equal(await cluster.settle(actor.ask({ type: "get" })), url.href);
+  },
+);
+
 test(kinds, "a promise in handlers fails the event", async (cluster) => {
   const { actor } = await alone(
     cluster,
