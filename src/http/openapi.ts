@@ -7,8 +7,8 @@ import { toJsonSchema } from "@valibot/to-json-schema";
 import { problemType, titles } from "../protocol/problem_document.ts";
 import { smallBodyBytesMax } from "../protocol/request_body.ts";
 import { problemSchema } from "./bodies/problem.ts";
-import type { Answer, Route, Schema, Scope } from "./route.ts";
-import { version } from "./version.ts";
+import type { Answer, Route, Schema, Scope, TaggedRoute } from "./route.ts";
+import config from "../../deno.json" with { type: "json" };
 
 /** An OpenAPI document, ready for JSON. */
 export interface OpenApi {
@@ -52,10 +52,10 @@ export interface ResponseObject {
   readonly content?: Readonly<Record<string, { readonly schema: object }>>;
 }
 
-export function openApiOf(routes: readonly Route[]): OpenApi {
+export function openApiOf(routes: readonly TaggedRoute[]): OpenApi {
   return {
     openapi: "3.1.0",
-    info: { title: "Rookery", version, description: about },
+    info: { title: "Rookery", version: config.version, description: about },
     // Relative to the document, since a proxy may serve the node under a path.
     servers: [{ url: "." }],
     tags: [
@@ -113,7 +113,7 @@ const scopes: Readonly<Record<Scope, string>> = {
     "the overlay's token, the superuser, the REST user and the read token.",
 };
 
-function pathsOf(all: readonly Route[]): OpenApi["paths"] {
+function pathsOf(all: readonly TaggedRoute[]): OpenApi["paths"] {
   const paths: Record<string, Record<string, Operation>> = {};
   for (const route of all) {
     const path = route.path.replace(/:(\w+)/g, "{$1}");
@@ -123,7 +123,7 @@ function pathsOf(all: readonly Route[]): OpenApi["paths"] {
   return paths;
 }
 
-function operationOf(route: Route): Operation {
+function operationOf(route: TaggedRoute): Operation {
   const { operation, summary, tag, scope, query = [], path } = route;
   const body = route.document ?? route.body;
   const inPath = [...path.matchAll(/:(\w+)/g)].map(([, name]): Parameter => ({

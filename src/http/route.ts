@@ -5,7 +5,6 @@
  */
 import type * as v from "valibot";
 import type { EnvelopeStreams } from "./streams/envelopes.ts";
-import type { EventHistory } from "./streams/events.ts";
 import type { RestHost, RestParts } from "./host.ts";
 import type { Principal } from "./access/credentials.ts";
 import type { OverlayTokens } from "./access/tokens.ts";
@@ -47,9 +46,11 @@ export interface Call<Body = unknown> {
   readonly principal: Principal | undefined;
   readonly parts: RestParts;
   readonly tokens: OverlayTokens;
-  readonly history: EventHistory;
+
   readonly envelopes: EnvelopeStreams;
   readonly params: Readonly<Record<string, string>>;
+  /** The overlay in the path; empty if it has none. */
+  readonly overlay: string;
   readonly query: URLSearchParams;
   readonly body: Body;
   /** Its body has been read already. */
@@ -57,15 +58,6 @@ export interface Call<Body = unknown> {
   /** Seconds since the Unix epoch, as gossiperl counts time. */
   readonly timestamp: number;
 }
-
-/** A JSON body with its status, or a complete response. */
-export type Reply =
-  | {
-    readonly status: number;
-    readonly body: unknown;
-    readonly headers?: Readonly<Record<string, string>>;
-  }
-  | Response;
 
 export interface Route<Body extends Schema = Schema> {
   readonly method: "GET" | "POST" | "PUT" | "DELETE";
@@ -75,7 +67,7 @@ export interface Route<Body extends Schema = Schema> {
   readonly operation: string;
   /** One line for the OpenAPI document. */
   readonly summary: string;
-  readonly tag: "gossiperl" | "v1" | "operation";
+
   readonly scope: Scope;
   /** Schema of the request body; without it, the body is ignored. */
   readonly body?: Body;
@@ -90,10 +82,26 @@ export interface Route<Body extends Schema = Schema> {
   readonly answers: Readonly<Record<number, Answer>>;
   /** Errors of this route by status; those that follow from its scope, path and body are added. */
   readonly refusals?: Readonly<Record<number, string>>;
-  handle(call: Call<v.InferOutput<Body>>): Reply | Promise<Reply>;
+  /** Returns the JSON body of the first of the `answers`, or a complete response. */
+  handle(call: Call<v.InferOutput<Body>>): unknown;
 }
 
 /** Infers the type of the body from its schema. */
 export function route<Body extends Schema>(spec: Route<Body>): Route {
   return spec as unknown as Route;
+}
+
+/** Each tag is a chapter of the documentation. */
+export interface TaggedRoute extends Route {
+  readonly tag: "gossiperl" | "v1" | "operation";
+}
+
+export function jsonResponse(
+  status: number,
+  body: unknown,
+  more: Readonly<Record<string, string>> = {},
+): Response {
+  // Bun's default type has a parameter, which JSON doesn't define.
+  const headers = { "content-type": "application/json", ...more };
+  return Response.json(body, { status, headers });
 }

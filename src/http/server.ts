@@ -15,15 +15,16 @@ import {
   type HttpListening,
   type HttpNotification,
 } from "../api/http.ts";
+import { reasonOf } from "../protocol/general/reason.ts";
+import { Problem } from "../protocol/problem_document.ts";
 import { LocalToken } from "./access/local_token.ts";
 import type { NodeServices, RestHost, RestParts } from "./host.ts";
-import { LazyRest } from "./lazy_rest.ts";
 import type { NodeMeter } from "../metrics/node_meter.ts";
 import type { LazyInspector } from "../inspector/node/lazy_inspector.ts";
 import type { Node } from "../api/node.ts";
 import { type AnyRef, type Logic, startChild, stopChild } from "../otp/mod.ts";
 import { httpListenerPort } from "../ports/http/port.ts";
-import type { Endpoint, HttpCertificate, World } from "../ports/world.ts";
+import type { HttpPeer, World } from "../ports/world.ts";
 import { adviceFor, refusalText } from "../protocol/advice.ts";
 import type { Ambient } from "../protocol/ambient.ts";
 import type { ConnectionBudget } from "../protocol/connection_budget.ts";
@@ -38,11 +39,14 @@ import {
   SocketChanges,
   type SocketRefusal,
 } from "../protocol/socket_changes.ts";
+import type { Rest } from "./rest.ts";
+import { EventHistory } from "./streams/events.ts";
+import { Readers } from "./streams/history.ts";
 
 interface HttpTreeParts {
   readonly node: Node & RestHost;
-  readonly settings: ResolvedHttp;
-  readonly readiness: Readiness;
+  /** Undefined if the node starts without a server. */
+  readonly settings: ResolvedHttp | undefined;
   /** Undefined if the inspector is disabled. */
   readonly inspector: LazyInspector | undefined;
   readonly world: World;
@@ -55,23 +59,34 @@ interface HttpTreeParts {
   readonly machineOf: (type: string) => Logic | undefined;
   /** Publishes an event. */
   readonly publish: RestParts["publish"];
+  readonly hosts: () => Hosts | undefined;
+  /** Called when the server listens, or its address is refused. */
+  readonly reported: (refusal?: HttpError) => void;
 }
 
+/** It loads the REST API with the first request. Its routes and schemas take several MB, and many nodes never need them. */
 class RunningHttp implements HttpHandle {
   readonly #parts: HttpTreeParts;
-  readonly #rest: LazyRest;
+  readonly #readiness: Readiness;
   readonly #localToken: LocalToken;
+  readonly #readers = new Readers();
+  readonly #history: EventHistory;
   #settings: ResolvedHttp;
+  #loading: Promise<Rest> | undefined;
+  #rest: Rest | undefined;
+  #hasEnded = false;
 
-  constructor(parts: HttpTreeParts) {
+  constructor(
+    parts: HttpTreeParts,
+    readiness: Readiness,
+    settings: ResolvedHttp,
+  ) {
+    const { node, world } = parts, readers = this.#readers;
     this.#parts = parts;
-    this.#settings = parts.settings;
-    this.#localToken = new LocalToken(parts.world);
-    this.#rest = new LazyRest(
-      parts.node.events,
-      (earlier) => this.#restParts(earlier),
-      parts.publish,
-    );
+    this.#readiness = readiness;
+    this.#settings = settings;
+    this.#localToken = new LocalToken(world);
+    this.#history = new EventHistory(node.events, { ...world, readers });
   }
 
   get settings(): ResolvedHttp {
@@ -84,18 +99,20 @@ class RunningHttp implements HttpHandle {
     this.#settings = settings;
     const areOthers = ["rest_user", "superuser", "read_token"]
       .some((user) => changed.has(user));
-    if (areOthers) this.#rest.dismissReaders();
+    if (!areOthers) return;
+    // Readers must authenticate again.
+    this.#history.dismiss();
+    this.#rest?.dismissReaders();
   }
 
   get child(): BranchSpec {
     const { world, ambient, connections } = this.#parts;
-    const settings = this.#settings;
-    const { address, port } = settings;
-    const tls = certificateOf(settings);
+    const { address, port, tls: given } = this.#settings;
+    const tls = given === true ? "self_signed" : given;
     const server = httpListenerPort({
       world,
       options: { address, connections, ...(tls && { tls }) },
-      respond: (request, peer) => this.#rest.respond(request, peer),
+      respond: (request, peer) => this.fetch(request, peer),
     });
     const logic = httpListenerMachine.provide({
       actors: { server: server as AnyActorLogic },
@@ -104,20 +121,26 @@ class RunningHttp implements HttpHandle {
     return { id: "http", logic, input: { ports, ambient } };
   }
 
-  fetch(
+  async fetch(
     request: Request,
-    peer: Endpoint = { address: "127.0.0.1", port: 0 },
+    peer: HttpPeer = { address: "127.0.0.1", port: 0 },
   ): Promise<Response> {
-    return this.#rest.respond(request, peer);
-  }
-
-  /** Publishes what the listening actor emits, and passes it to `handle`. */
-  listenTo(listener: AnyRef, handle: (event: HttpNotification) => void): void {
-    listener.on("*", (emitted: HttpListenerNotification) => {
-      const event = this.#eventOf(emitted);
-      this.#parts.publish(event);
-      handle(event);
-    });
+    try {
+      const rest = this.#rest ?? await (this.#loading ??= this.#load());
+      return await rest.respond(request, peer);
+    } catch (error) {
+      // For example, the program's import map lacks a package, or file descriptors have run out. The next request tries again.
+      this.#loading = undefined;
+      const reason = `Cannot load the HTTP API: ${reasonOf(error)}`;
+      this.#parts.publish({
+        type: "http_failed",
+        route: request.method,
+        reason,
+      });
+      const detail =
+        "Cannot load the HTTP API. The node's events have the details";
+      return new Problem(500, detail).toResponse();
+    }
   }
 
   refusalOf(refusal: Omit<SocketRefusal, "socket">): HttpError {
@@ -131,33 +154,41 @@ class RunningHttp implements HttpHandle {
   }
 
   end(): void {
+    this.#hasEnded = true;
     this.#localToken.remove();
-    this.#rest.end();
+    this.#history.end();
+    this.#rest?.end();
   }
 
-  async #restParts(earlier: RestParts["earlier"]): Promise<RestParts> {
+  async #load(): Promise<Rest> {
     const { node, root, inspector, machineOf, ...parts } = this.#parts;
-    const [{ chartAt }, loaded] = await Promise.all([
+    const [{ Rest }, { chartAt }, loaded] = await Promise.all([
+      import("./rest.ts"),
       import("../inspector/node/chart_at.ts"),
       inspector?.load(),
     ]);
-    const inForce = () => this.#settings;
-    return {
+    const inForce = (): ResolvedHttp => this.#settings;
+    this.#rest = new Rest({
       ...parts,
-      earlier,
       host: node,
       get settings() {
         return inForce();
       },
       clock: parts.world.clock,
       random: parts.world.random,
+      readiness: this.#readiness,
+      history: this.#history,
+      readers: this.#readers,
       localToken: this.#localToken,
       chart: (path) => chartAt(root, path, machineOf),
       ...(loaded && { inspector: loaded.pages() }),
-    };
+    });
+    if (this.#hasEnded) this.#rest.end();
+    return this.#rest;
   }
 
-  #eventOf(emitted: HttpListenerNotification): HttpNotification {
+  /** The event of the node for what the listening actor has emitted. It replaces the stored token. */
+  eventOf(emitted: HttpListenerNotification): HttpNotification {
     this.#localToken.remove();
     if (emitted.type === "http.refused") {
       const { reason, message, retryInMs } = emitted;
@@ -177,61 +208,26 @@ class RunningHttp implements HttpHandle {
   }
 }
 
-/** Manages the HTTP server of a node, which settings can add and remove. */
-export function nodeHttp(
-  { settings, reported, hosts, ...parts }:
-    & Omit<HttpTreeParts, "settings" | "readiness">
-    & Pick<NodeHttpParts, "settings" | "reported">
-    & { readonly hosts: () => Hosts | undefined },
-): NodeHttp {
-  const { node, ambient } = parts;
-  const announces = (name: string): boolean =>
-    node.topologies.names().includes(name) &&
-    node.topologies.settings(name).announce === true;
-  const readiness = new Readiness(node.events, ambient, announces, hosts);
-  const make = (settings: ResolvedHttp) =>
-    new RunningHttp({ ...parts, settings, readiness });
-  return new NodeHttp({
-    settings,
-    make,
-    root: parts.root,
-    reported,
-    readiness,
-  });
-}
-
-function certificateOf({ tls }: ResolvedHttp): HttpCertificate | undefined {
-  if (tls === false) return undefined;
-  return tls === true ? "self_signed" : tls;
-}
-
-interface NodeHttpParts {
-  readonly readiness: Readiness;
-  /** Undefined if the node starts without a server. */
-  readonly settings: ResolvedHttp | undefined;
-  /** Creates a server that doesn't listen yet. */
-  readonly make: (settings: ResolvedHttp) => RunningHttp;
-  readonly root: AnyRef;
-  /** Called when the server listens, or its address is refused. */
-  readonly reported: (refusal?: HttpError) => void;
-}
-
 /** The listening actor's system id. */
 const path: Branch = "http";
 
+/** Manages the HTTP server of a node, which settings can add and remove. */
 export class NodeHttp {
-  readonly #parts: NodeHttpParts;
+  readonly readiness: Readiness;
+  readonly #parts: HttpTreeParts;
   /** Serialises changes of the settings. */
   readonly #changes = new SocketChanges(() => true);
   #running: RunningHttp | undefined;
 
-  constructor(parts: NodeHttpParts) {
+  constructor(parts: HttpTreeParts) {
+    const { node, ambient, hosts, settings } = parts;
+    const announces = (name: string): boolean =>
+      node.topologies.names().includes(name) &&
+      node.topologies.settings(name).announce === true;
+    this.readiness = new Readiness(node.events, ambient, announces, hosts);
     this.#parts = parts;
-    this.#running = parts.settings && parts.make(parts.settings);
-  }
-
-  get readiness(): Readiness {
-    return this.#parts.readiness;
+    this.#running = settings &&
+      new RunningHttp(parts, this.readiness, settings);
   }
 
   get handle(): RunningHttp | undefined {
@@ -246,7 +242,11 @@ export class NodeHttp {
 
   /** Call when the listening actor has started. */
   started(listener: AnyRef): void {
-    this.#running?.listenTo(listener, (event) => {
+    const running = this.#running;
+    if (!running) return;
+    listener.on("*", (emitted: HttpListenerNotification) => {
+      const event = running.eventOf(emitted);
+      this.#parts.publish(event);
       if (event.type === "http_listening") {
         this.#changes.report(path, {});
         this.#parts.reported();
@@ -285,7 +285,7 @@ export class NodeHttp {
   }
 
   async #add(settings: ResolvedHttp): Promise<void> {
-    const running = this.#parts.make(settings);
+    const running = new RunningHttp(this.#parts, this.readiness, settings);
     this.#running = running;
     try {
       await this.#rebind(running);

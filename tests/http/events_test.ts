@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import { historyMax } from "../../src/http/streams/recent_events.ts";
+import { historyMax } from "../../src/http/streams/events.ts";
 import {
-  keepAliveMs,
   readersMax,
   readersPerUserMax,
 } from "../../src/http/streams/history.ts";
+import { keepAliveMs } from "../../src/inspector/server/event_stream.ts";
 import { reading, type StreamEvent } from "./reading.ts";
 import { as, office, RestWorld, type Sent } from "./rest_world.ts";
 

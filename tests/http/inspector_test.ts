@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { sessionMsMax, sessionsMax } from "../../src/http/access/sessions.ts";
-import { keepAliveMs } from "../../src/inspector/server/frame_stream.ts";
+import { keepAliveMs } from "../../src/inspector/server/event_stream.ts";
 import { as, basic, holder, office, RestWorld, users } from "./rest_world.ts";
 
 const token = "inspector-token-of-at-least-32-characters";

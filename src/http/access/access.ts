@@ -14,7 +14,7 @@ import {
 } from "./credentials.ts";
 import type { RestParts } from "../host.ts";
 import { freeFailures, Logins } from "./logins.ts";
-import type { Route } from "../route.ts";
+import type { Route, TaggedRoute } from "../route.ts";
 import type { OverlayTokens } from "./tokens.ts";
 
 export class Access {
@@ -34,7 +34,7 @@ export class Access {
    * @throws {Problem} 401, 403, 412 or 429.
    */
   async check(
-    { scope, tag }: Pick<Route, "scope" | "tag">,
+    { scope, tag }: Pick<TaggedRoute, "scope" | "tag">,
     overlay: string | undefined,
     { headers }: Request,
     peer: Endpoint,

@@ -3,11 +3,11 @@
  *
  * @module
  */
-import { createHash, timingSafeEqual } from "node:crypto";
+import { timingSafeEqual } from "node:crypto";
 import type { ResolvedHttp } from "../../protocol/settings/http.ts";
 import { bytesOfBase64 } from "../../wire/built_ins.ts";
 import type { Secret } from "../../wire/secret.ts";
-import type { OverlayTokens } from "./tokens.ts";
+import { hash, type OverlayTokens } from "./tokens.ts";
 
 export type Credentials =
   | { readonly user: string; readonly password: string }
@@ -98,13 +98,10 @@ export function basisOf(
     ? settings.read_token
     : null;
   const all = [kind, username, password?.reveal(), token?.reveal()];
-  return hash(JSON.stringify(all)).toString("base64");
+  return hash(JSON.stringify(all));
 }
 
 function same(one: string, other: string): boolean {
-  return timingSafeEqual(hash(one), hash(other));
-}
-
-function hash(text: string) {
-  return createHash("sha256").update(text).digest();
+  const [a, b] = [one, other].map((it) => bytesOfBase64(hash(it)));
+  return timingSafeEqual(a!, b!);
 }

@@ -50,10 +50,7 @@ export class InspectorLogin {
   constructor(parts: RestParts, access: Access) {
     this.#parts = parts;
     this.#access = access;
-    this.#sessions = new Sessions(
-      parts,
-      (principal) => this.#basisOf(principal),
-    );
+    this.#sessions = new Sessions(parts);
   }
 
   /**
@@ -65,9 +62,9 @@ export class InspectorLogin {
     for (const id of cookie.idsOf(request)) {
       const session = this.#sessions.of(id);
       if (!session) continue;
-      const { principal, name, ended } = session;
+      const { principal, name, ending } = session;
       const isValid = () => this.#sessions.isValid(session);
-      return { principal, name, isValid, ended };
+      return { principal, name, isValid, ended: ending.signal };
     }
     const { headers } = request;
     if (!headers.has("authorization") && !headers.has("x-session-token")) {

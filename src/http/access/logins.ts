@@ -4,7 +4,9 @@
  *
  * @module
  */
+import { inTime } from "../../ports/in_time.ts";
 import type { Clock } from "../../ports/world.ts";
+import { AgeMap } from "../../protocol/general/age_map.ts";
 import { subnetOf } from "../../protocol/subnet.ts";
 
 /** Failures without a delay, for typing errors. */
@@ -24,14 +26,15 @@ const addressesMax = 4_096;
 /** Responses delayed at one time, for all addresses: each holds a request and its connection. */
 export const delayedMax = 64;
 
+/** The failures in a row, and the time of the latest one. */
 interface Attempts {
-  failures: number;
-  lastFailureAtMs: number;
+  readonly failures: number;
+  readonly atMs: number;
 }
 
 export class Logins {
   readonly #clock: Clock;
-  readonly #attempts = new Map<string, Attempts>();
+  readonly #attempts = new AgeMap<Attempts>(addressesMax);
   /** Each function ends one delay. */
   readonly #delayed = new Set<() => void>();
   #hasEnded = false;
@@ -42,14 +45,11 @@ export class Logins {
 
   /** Counts a failed login. Returns the failures in a row and the delay for the response. */
   failed(address: string): { failures: number; delayMs: number } {
-    const attempts = this.#of(subnetOf(address));
-    const nowMs = this.#clock.nowMs();
-    if (nowMs - attempts.lastFailureAtMs >= forgivenAfterMs) {
-      attempts.failures = 0;
-    }
-    attempts.failures++;
-    attempts.lastFailureAtMs = nowMs;
-    const { failures } = attempts;
+    const subnet = subnetOf(address), atMs = this.#clock.nowMs();
+    const last = this.#attempts.get(subnet);
+    const isRecent = last && atMs - last.atMs < forgivenAfterMs;
+    const failures = isRecent ? last.failures + 1 : 1;
+    this.#attempts.set(subnet, { failures, atMs });
     const delayMs = failures <= freeFailures
       ? 0
       : Math.min(delayMsMin * 2 ** (failures - freeFailures - 1), delayMsMax);
@@ -59,15 +59,10 @@ export class Logins {
   /** Resolves to true after the delay, or at once to false if too many responses are delayed already. */
   async delay(delayMs: number): Promise<boolean> {
     if (this.#hasEnded || this.#delayed.size >= delayedMax) return false;
-    await new Promise<void>((resolve) => {
-      const done = () => {
-        this.#clock.clearTimeout(timer);
-        this.#delayed.delete(done);
-        resolve();
-      };
-      const timer = this.#clock.setTimeout(done, delayMs);
-      this.#delayed.add(done);
-    });
+    const { promise: ended, resolve: end } = Promise.withResolvers<void>();
+    this.#delayed.add(end);
+    await inTime(this.#clock, delayMs, ended);
+    this.#delayed.delete(end);
     return true;
   }
 
@@ -75,17 +70,5 @@ export class Logins {
   end(): void {
     this.#hasEnded = true;
     for (const done of this.#delayed) done();
-  }
-
-  #of(key: string): Attempts {
-    const attempts = this.#attempts.get(key) ??
-      { failures: 0, lastFailureAtMs: 0 };
-    // Moves it to the end, so that the first entry is the oldest.
-    this.#attempts.delete(key);
-    this.#attempts.set(key, attempts);
-    if (this.#attempts.size > addressesMax) {
-      this.#attempts.delete(this.#attempts.keys().next().value!);
-    }
-    return attempts;
   }
 }

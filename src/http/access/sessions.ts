@@ -5,9 +5,9 @@
  *
  * @module
  */
-import type { Clock, Random } from "../../ports/world.ts";
 import { hexOf } from "../../wire/built_ins.ts";
-import type { Principal } from "./credentials.ts";
+import type { RestParts } from "../host.ts";
+import { basisOf, type Principal } from "./credentials.ts";
 import { hash } from "./tokens.ts";
 
 /** 256 bits, too many to guess. */
@@ -28,44 +28,28 @@ interface Session {
   /** Hash of the user's settings at login. The session ends when they change. */
   readonly basis: string;
   /** Aborted on logout, or when the session is evicted. */
-  readonly ended: AbortSignal;
-}
-
-interface Entry extends Session {
-  readonly end: () => void;
+  readonly ending: AbortController;
 }
 
 export class Sessions {
-  readonly #clock: Pick<Clock, "wallMs">;
-  readonly #random: Random;
-  readonly #basisOf: (principal: Principal) => string;
+  readonly #parts: RestParts;
   /** By hash of the id, least recently used first. */
-  readonly #entries = new Map<string, Entry>();
+  readonly #entries = new Map<string, Session>();
 
-  /** @param basisOf Returns the hash of a user's current settings. */
-  constructor(
-    { clock, random }: {
-      readonly clock: Pick<Clock, "wallMs">;
-      readonly random: Random;
-    },
-    basisOf: (principal: Principal) => string,
-  ) {
-    this.#clock = clock;
-    this.#random = random;
-    this.#basisOf = basisOf;
+  constructor(parts: RestParts) {
+    this.#parts = parts;
   }
 
   /** Starts a session and returns its id, which is a secret. */
   begin(principal: Principal, name: string): string {
-    const id = hexOf(this.#random.bytes(idBytes));
-    const untilMs = this.#clock.wallMs() + sessionMsMax;
+    const id = hexOf(this.#parts.random.bytes(idBytes));
+    const untilMs = this.#parts.clock.wallMs() + sessionMsMax;
     const ending = new AbortController();
-    const end = () => ending.abort();
-    const { signal: ended } = ending;
-    const basis = this.#basisOf(principal);
-    const who = { principal, name, basis };
+
+    const basis = basisOf(principal, this.#parts.settings);
+
     if (this.#entries.size >= sessionsMax) this.#end(this.#oldest());
-    this.#entries.set(hash(id), { ...who, untilMs, ended, end });
+    this.#entries.set(hash(id), { principal, name, basis, untilMs, ending });
     return id;
   }
 
@@ -81,9 +65,9 @@ export class Sessions {
     return entry;
   }
 
-  isValid({ principal, basis, untilMs, ended }: Session): boolean {
-    return !ended.aborted && this.#clock.wallMs() < untilMs &&
-      basis === this.#basisOf(principal);
+  isValid({ principal, basis, untilMs, ending }: Session): boolean {
+    return !ending.signal.aborted && this.#parts.clock.wallMs() < untilMs &&
+      basis === basisOf(principal, this.#parts.settings);
   }
 
   end(id: string): void {
@@ -102,7 +86,7 @@ export class Sessions {
   }
 
   #end(key: string): undefined {
-    this.#entries.get(key)?.end();
+    this.#entries.get(key)?.ending.abort();
     this.#entries.delete(key);
   }
 }

@@ -17,7 +17,7 @@ import { Problem } from "../../protocol/problem_document.ts";
 import { largeBodyBytesMax } from "../../protocol/request_body.ts";
 import { jsonOfValue } from "../bodies/value_json.ts";
 import type { RestHost } from "../host.ts";
-import { type Call, type Route, route } from "../route.ts";
+import { type Call, jsonResponse, type Route, route } from "../route.ts";
 import { waitingJson } from "../bodies/waiting_json.ts";
 import { tracing } from "../../protocol/tracing.ts";
 
@@ -68,7 +68,6 @@ const stored: Route["answers"] = {
 
 const shared = {
   method: "POST",
-  tag: "v1",
   scope: "superuser",
   bodyBytesMax: largeBodyBytesMax,
   body: v.unknown(),
@@ -120,7 +119,6 @@ export const askRoutes: readonly Route[] = [
     path: "/v1/actors/:name/waiting",
     operation: "actor_waiting",
     summary: "Says what a durable actor waits for.",
-    tag: "v1",
     scope: "read",
     query: byKey.query,
     answers: {
@@ -144,7 +142,7 @@ export const askRoutes: readonly Route[] = [
         () =>
           call.host.actor(call.params["name"]!, key).waiting(optionsOf(call)),
       );
-      return { status: 200, body: waitingJson(waiting) };
+      return waitingJson(waiting);
     },
   }),
 ];
@@ -173,7 +171,7 @@ function routesTo({ kind, title, find }: Recipients): readonly Route[] {
           call,
           () => recipientOf(call).ask(eventOf(call), optionsOf(call)),
         );
-        return { status: 200, body: jsonOfValue(reply) ?? null };
+        return jsonOfValue(reply) ?? null;
       },
     }),
     route({
@@ -201,14 +199,14 @@ function routesTo({ kind, title, find }: Recipients): readonly Route[] {
             return !("isInMemory" in recipient) || recipient.isInMemory;
           });
           return isInMemory
-            ? { status: 202, body: { ready: true } }
-            : { status: 200, body: { stored: true } };
+            ? jsonResponse(202, { ready: true })
+            : { stored: true };
         }
         const ready = await refusing(
           call,
           () => recipientOf(call).send(eventOf(call)),
         );
-        return { status: 202, body: { ready } };
+        return jsonResponse(202, { ready });
       },
     }),
   ];

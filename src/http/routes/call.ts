@@ -18,7 +18,6 @@ export const callRoute: Route = route({
   operation: "call_actor",
   summary:
     "Calls an actor and waits up to 5 s for its reply. `name` means an actor on this node; for other nodes use `name@node`.",
-  tag: "v1",
   scope: "superuser",
   bodyBytesMax: largeBodyBytesMax,
   body: v.pipe(
@@ -38,10 +37,7 @@ export const callRoute: Route = route({
   },
   async handle(call) {
     const reply = await replyOf(call);
-    return {
-      status: 200,
-      body: { reply: jsonOfTerm(reply), term: format(reply) },
-    };
+    return { reply: jsonOfTerm(reply), term: format(reply) };
   },
 });
 

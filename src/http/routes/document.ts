@@ -23,7 +23,6 @@ export function documentRoutes(openApi: () => OpenApi): readonly Route[] {
       path: "/openapi.json",
       operation: "openapi",
       summary: "Returns the description of this API in OpenAPI 3.1.",
-      tag: "operation",
       scope: "public",
       answers: {
         200: {
@@ -41,7 +40,6 @@ export function documentRoutes(openApi: () => OpenApi): readonly Route[] {
       path: "/docs",
       operation: "docs",
       summary: "Shows the description of this API as a web page.",
-      tag: "operation",
       scope: "public",
       answers: {
         200: {

@@ -14,12 +14,10 @@ import {
   overlayReply,
   overlaySettings,
 } from "../bodies/overlay_replies.ts";
-import { type Call, type Route, route } from "../route.ts";
+import { jsonResponse, type Route, route } from "../route.ts";
 import * as schemas from "../bodies/schemas.ts";
 
 const windows = Object.keys(statisticsWindows).join(", ");
-
-const tag = "gossiperl";
 
 const badSettings = {
   409:
@@ -27,16 +25,11 @@ const badSettings = {
   412: "`rack_name` names an unknown rack.",
 };
 
-function overlayOf({ params }: Pick<Call, "params">): string {
-  return params["overlay"]!;
-}
-
 export const addOverlay: Route = route({
   method: "POST",
   path: "/overlays/:overlay",
   operation: "add_overlay",
   summary: "Starts an overlay and returns its token.",
-  tag,
   scope: "rest_user",
   bodyBytesMax: largeBodyBytesMax,
   body: overlaySettings,
@@ -53,18 +46,18 @@ export const addOverlay: Route = route({
     409: `An overlay with this name exists. ${badSettings[409]}`,
     503: "The node is stopping.",
   },
-  async handle(call) {
-    const { host, tokens, body, timestamp } = call;
-    const overlay = overlayOf(call);
+  async handle({ host, tokens, body, timestamp, overlay }) {
     await host.overlays.add(overlay, body);
     const token = tokens.of(overlay);
     const overlays = host.overlays.names();
-    const operation = "add_overlay";
-    return {
-      status: 201,
-      body: { overlay, overlays, token, operation, timestamp },
-      headers: { "x-session-token": token },
+    const added = {
+      overlay,
+      overlays,
+      token,
+      operation: "add_overlay",
+      timestamp,
     };
+    return jsonResponse(201, added, { "x-session-token": token });
   },
 });
 
@@ -74,7 +67,6 @@ export const reconfigureOverlay: Route = route({
   operation: "reconfigure_overlay",
   summary:
     "Replaces all settings of an overlay. Missing ones return to their defaults.",
-  tag,
   scope: "overlay",
   bodyBytesMax: largeBodyBytesMax,
   body: overlaySettings,
@@ -86,15 +78,12 @@ export const reconfigureOverlay: Route = route({
     },
   },
   refusals: badSettings,
-  async handle(call) {
-    const { host, body, timestamp } = call;
-    const overlay = overlayOf(call);
+  async handle({ host, body, timestamp, overlay }) {
     // The whole answer of a GET may come back.
     const isAnswer = "configuration" in body && "operation" in body;
     const settings = isAnswer ? body.configuration as typeof body : body;
     await host.overlays.reconfigure(overlay, settings);
-    const operation = "reconfigure_overlay";
-    return { status: 200, body: { overlay, operation, timestamp } };
+    return { overlay, operation: "reconfigure_overlay", timestamp };
   },
 });
 
@@ -103,7 +92,6 @@ export const removeOverlay: Route = route({
   path: "/overlays/:overlay",
   operation: "remove_overlay",
   summary: "Leaves an overlay and stops it.",
-  tag,
   scope: "overlay",
   answers: {
     202: {
@@ -111,12 +99,10 @@ export const removeOverlay: Route = route({
       schema: schemas.overlayRemoved,
     },
   },
-  async handle(call) {
-    const { host, timestamp } = call;
-    await host.overlays.remove(overlayOf(call));
+  async handle({ host, timestamp, overlay }) {
+    await host.overlays.remove(overlay);
     const overlays = host.overlays.names();
-    const operation = "remove_overlay";
-    return { status: 202, body: { overlays, operation, timestamp } };
+    return { overlays, operation: "remove_overlay", timestamp };
   },
 });
 
@@ -125,7 +111,6 @@ export const configuration: Route = route({
   path: "/configuration/:overlay",
   operation: "configuration",
   summary: "Returns the settings of an overlay.",
-  tag,
   scope: "overlay",
   answers: {
     200: { description: "The settings.", schema: schemas.configuration },
@@ -138,7 +123,6 @@ export const membership: Route = route({
   path: "/membership/:overlay",
   operation: "membership",
   summary: "Lists the members of an overlay.",
-  tag,
   scope: "overlay",
   answers: { 200: { description: "The members.", schema: schemas.membership } },
   handle: (call) => overlayReply(call, "membership"),
@@ -149,7 +133,6 @@ export const subscriptions: Route = route({
   path: "/subscriptions/:overlay",
   operation: "subscriptions",
   summary: "Lists the subscriptions of an overlay.",
-  tag,
   scope: "overlay",
   answers: {
     200: { description: "The subscriptions.", schema: schemas.subscriptions },
@@ -163,15 +146,13 @@ export const gossiperlRoutes: readonly Route[] = [
     path: "/overlays",
     operation: "overlays",
     summary: "Lists the names of all overlays.",
-    tag,
     scope: "rest_user",
     answers: {
       200: { description: "The names.", schema: schemas.overlayNames },
     },
     handle: ({ host, timestamp }) => {
       const overlays = host.overlays.names();
-      const operation = "overlays";
-      return { status: 200, body: { overlays, operation, timestamp } };
+      return { overlays, operation: "overlays", timestamp };
     },
   }),
   addOverlay,
@@ -181,7 +162,6 @@ export const gossiperlRoutes: readonly Route[] = [
     path: "/overlays/:overlay/:setting",
     operation: "reconfigure_overlay_setting",
     summary: "Changes one setting of an overlay.",
-    tag,
     scope: "overlay",
     bodyBytesMax: largeBodyBytesMax,
     body: v.pipe(v.unknown(), v.description("The new value.")),
@@ -192,15 +172,12 @@ export const gossiperlRoutes: readonly Route[] = [
       },
     },
     refusals: badSettings,
-    async handle(call) {
-      const { host, params, body, timestamp } = call;
-      const overlay = overlayOf(call);
+    async handle({ host, params, body, timestamp, overlay }) {
       const property = params["setting"]!;
       const before = writtenSettings(host.overlays.settings(overlay));
       const after = { ...before, [property]: body };
       await host.overlays.reconfigure(overlay, after);
-      const operation = "reconfigure_overlay";
-      return { status: 202, body: { overlay, property, operation, timestamp } };
+      return { overlay, property, operation: "reconfigure_overlay", timestamp };
     },
   }),
   removeOverlay,
@@ -213,16 +190,14 @@ export const gossiperlRoutes: readonly Route[] = [
     operation: "statistics",
     summary:
       `Returns traffic statistics of an overlay for one of these windows: ${windows}.`,
-    tag,
     scope: "overlay",
     answers: {
       200: { description: "The statistics.", schema: schemas.statisticsAnswer },
     },
     refusals: { 412: "The window is unknown." },
-    handle(call) {
-      const { parts: { meter }, params } = call;
-      const body = meter.statistics(overlayOf(call), params["window"]!);
-      if (body) return { status: 200, body };
+    handle({ parts: { meter }, params, overlay }) {
+      const body = meter.statistics(overlay, params["window"]!);
+      if (body) return body;
       throw new Problem(412, `window: allowed: one of ${windows}`);
     },
   }),
@@ -231,7 +206,6 @@ export const gossiperlRoutes: readonly Route[] = [
     path: "/digest/:overlay",
     operation: "digest",
     summary: "Publishes a digest with a type and fields of your own.",
-    tag,
     scope: "overlay",
     bodyBytesMax: largeBodyBytesMax,
     body: digestBody,
@@ -244,7 +218,7 @@ export const gossiperlRoutes: readonly Route[] = [
     },
     handle(call) {
       publish(call);
-      return { status: 202, body: { status: "ok" } };
+      return { status: "ok" };
     },
   }),
 ];

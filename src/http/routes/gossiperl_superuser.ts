@@ -4,10 +4,8 @@
  * @module
  */
 import { settingsProblem } from "../bodies/problem.ts";
-import { type Route, route } from "../route.ts";
+import { jsonResponse, type Route, route } from "../route.ts";
 import * as schemas from "../bodies/schemas.ts";
-
-const tag = "gossiperl";
 
 export const superuserRoutes: readonly Route[] = [
   route({
@@ -15,16 +13,12 @@ export const superuserRoutes: readonly Route[] = [
     path: "/tokens",
     operation: "tokens",
     summary: "Lists the tokens of all overlays.",
-    tag,
     scope: "superuser",
     answers: { 200: { description: "The tokens.", schema: schemas.tokens } },
     handle: ({ tokens, timestamp }) => ({
-      status: 200,
-      body: {
-        tokens: tokens.all().map((entry) => Object.fromEntries([entry])),
-        operation: "tokens",
-        timestamp,
-      },
+      tokens: tokens.all().map((entry) => Object.fromEntries([entry])),
+      operation: "tokens",
+      timestamp,
     }),
   }),
   route({
@@ -32,7 +26,6 @@ export const superuserRoutes: readonly Route[] = [
     path: "/reconfigure",
     operation: "reconfigure",
     summary: "Reads the settings file again and applies the changes.",
-    tag,
     scope: "superuser",
     answers: {
       200: {
@@ -48,14 +41,11 @@ export const superuserRoutes: readonly Route[] = [
       500: "The file is invalid or a change was refused. Nothing changed.",
     },
     async handle({ parts, timestamp }) {
-      const operation = "reconfigure";
-      const shared = { operation, timestamp };
+      const shared = { operation: "reconfigure", timestamp };
       const result = await parts.services.rereadSettings?.();
-      if (!result) {
-        return { status: 200, body: { status: "no_file", ...shared } };
-      }
+      if (!result) return { status: "no_file", ...shared };
       if (result.ok) {
-        return { status: 202, body: { status: "reconfigured", ...shared } };
+        return jsonResponse(202, { status: "reconfigured", ...shared });
       }
       const lines = result.problems.map(({ line, column, message }) =>
         `${line}:${column} ${message}`

@@ -9,8 +9,6 @@ import type { LogControl, RestParts } from "../host.ts";
 import { type Route, route } from "../route.ts";
 import * as schemas from "../bodies/schemas.ts";
 
-const tag = "operation";
-
 const noLog = { 404: "The program around this node has no log." };
 
 export const logRoutes: readonly Route[] = [
@@ -19,13 +17,12 @@ export const logRoutes: readonly Route[] = [
     path: "/v1/log/levels",
     operation: "log_levels",
     summary: "Returns the log level of each actor.",
-    tag,
     scope: "superuser",
     answers: {
       200: { description: "The log levels.", schema: schemas.logLevels },
     },
     refusals: noLog,
-    handle: ({ parts }) => ({ status: 200, body: controlOf(parts).levels() }),
+    handle: ({ parts }) => controlOf(parts).levels(),
   }),
   route({
     method: "PUT",
@@ -33,7 +30,6 @@ export const logRoutes: readonly Route[] = [
     operation: "set_log_levels",
     summary:
       "Replaces all log levels, and turns the log on if it was off. The change lasts until the node stops, or its settings file is read again with other log settings.",
-    tag,
     scope: "superuser",
     body: logLevelsSchema,
     answers: {
@@ -46,7 +42,7 @@ export const logRoutes: readonly Route[] = [
     handle({ parts, body }) {
       const control = controlOf(parts);
       control.setLevels(body);
-      return { status: 200, body: control.levels() };
+      return control.levels();
     },
   }),
 ];

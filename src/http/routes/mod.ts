@@ -10,25 +10,32 @@ import { callRoute } from "./call.ts";
 import { chartRoute } from "./chart.ts";
 import { gossiperlRoutes } from "./gossiperl.ts";
 import { logRoutes } from "./log.ts";
-import { operationRoutes } from "./operation.ts";
-import type { Route } from "../route.ts";
+import { actorRoutes, operationRoutes } from "./operation.ts";
+import type { Route, TaggedRoute } from "../route.ts";
 import { superuserRoutes } from "./gossiperl_superuser.ts";
 import { v1OverlayRoutes } from "./overlays.ts";
 import { v1Routes } from "./node.ts";
 
 /** All routes, in the order of the documentation. */
-export const routes: readonly Route[] = [
-  ...gossiperlRoutes,
-  ...superuserRoutes,
-  ...v1Routes,
-  ...v1OverlayRoutes,
-  ...askRoutes,
-  callRoute,
-  chartRoute,
-  ...operationRoutes,
-  ...documentRoutes(openApi),
-  ...logRoutes,
+export const routes: readonly TaggedRoute[] = [
+  ...tagged("gossiperl", gossiperlRoutes, superuserRoutes),
+  ...tagged(
+    "v1",
+    v1Routes,
+    v1OverlayRoutes,
+    askRoutes,
+    [callRoute, chartRoute],
+    actorRoutes,
+  ),
+  ...tagged("operation", operationRoutes, documentRoutes(openApi), logRoutes),
 ];
+
+function tagged(
+  tag: TaggedRoute["tag"],
+  ...lists: readonly (readonly Route[])[]
+): readonly TaggedRoute[] {
+  return lists.flat().map((route) => ({ ...route, tag }));
+}
 
 let document: OpenApi | undefined;
 

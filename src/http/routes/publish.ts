@@ -19,7 +19,6 @@ export const publishRoute: Route = route({
   path: "/v1/overlays/:overlay/digests",
   operation: "v1_publish",
   summary: "Publishes an event.",
-  tag: "v1",
   scope: "overlay",
   bodyBytesMax: largeBodyBytesMax,
   body: eventBody,
@@ -38,14 +37,14 @@ export const publishRoute: Route = route({
   },
   async handle(call) {
     const wait = call.query.get("wait") ?? "false";
-    if (wait === "false") return { status: 202, body: { id: publish(call) } };
+    if (wait === "false") return { id: publish(call) };
     if (wait !== "true") throw new Problem(409, "wait: allowed: true or false");
-    return { status: 202, body: await deliver(call) };
+    return await deliver(call);
   },
 });
 
 async function deliver(call: Call<Record<string, unknown>>): Promise<object> {
-  const { host, params, parts: { clock } } = call;
+  const { host, overlay, parts: { clock } } = call;
   const reports: Extract<NodeEvent, { digest: string }>[] = [];
   let id: string | undefined;
   // The first reports come before `publish` returns the id.
@@ -55,7 +54,7 @@ async function deliver(call: Call<Record<string, unknown>>): Promise<object> {
   let silent: readonly string[] | undefined;
   try {
     id = publish(call);
-    const flushed = host.overlays.flush(params["overlay"]!);
+    const flushed = host.overlays.flush(overlay);
     await waitUpTo(flushed.then((names) => silent = names), waitMsMax, clock);
   } finally {
     stopListening();

@@ -1,5 +1,5 @@
 /**
- * A bounded history of events, streamed to readers as server-sent events (WHATWG HTML, section 9.2). A reader that
+ * A bounded history of events, streamed to readers as server-sent events . A reader that
  * reconnects resumes after the last event it received.
  *
  * All readers share one history, and each reads at its own speed. A `gap` event tells a slow reader how many events it
@@ -7,6 +7,11 @@
  *
  * @module
  */
+import {
+  eventStream,
+  eventText,
+  keptAlive,
+} from "../../inspector/server/event_stream.ts";
 import type { Clock, Random } from "../../ports/world.ts";
 import { FairSlots } from "../../protocol/general/fair_slots.ts";
 import { Problem } from "../../protocol/problem_document.ts";
@@ -18,9 +23,6 @@ export const readersMax = 256;
 
 /** Open streams for one user or token. */
 export const readersPerUserMax = 128;
-
-/** Interval of comments that keep an idle connection open, in ms. Proxies close it later than that. */
-export const keepAliveMs = 15_000;
 
 /** Most events sent in one chunk. */
 const chunkEventsMax = 64;
@@ -50,6 +52,8 @@ interface OpenStream {
   readonly reader: Principal;
   /** Number of the last event that it may send. Infinite until it is dismissed. */
   last: number;
+  /** Ends its wait for the next event. */
+  wake?: () => void;
 }
 
 /** Limits the open streams of a node and shares them among its users. */
@@ -81,20 +85,20 @@ export class History<Event extends Kept> {
   readonly #parts: HistoryParts;
   readonly #keeping: HistoryKeeping<Event>;
   /** Distinguishes the event ids of this history from those of others. */
-  readonly #epoch: string;
+  #epoch: string | undefined;
   /** By number, starting at 1, oldest first. */
   readonly #kept = new Map<number, Event>();
-  /** Number of the latest event. */
+  /** Numbers of the oldest and the latest event. */
+  #first = 1;
   #last = 0;
   #weight = 0;
-  readonly #wakes = new Set<() => void>();
+
   readonly #open = new Set<OpenStream>();
   #hasEnded = false;
 
   constructor(parts: HistoryParts, keeping: HistoryKeeping<Event>) {
     this.#parts = parts;
     this.#keeping = keeping;
-    this.#epoch = hexOf(parts.random.bytes(4));
   }
 
   /** Adds an event and wakes all readers. */
@@ -102,10 +106,9 @@ export class History<Event extends Kept> {
     const { weigh, weightMax } = this.#keeping;
     this.#kept.set(++this.#last, event);
     this.#weight += weigh(event);
-    for (const [number, oldest] of this.#kept) {
-      if (this.#weight <= weightMax || number === this.#last) break;
-      this.#kept.delete(number);
-      this.#weight -= weigh(oldest);
+    while (this.#weight > weightMax && this.#first < this.#last) {
+      this.#weight -= weigh(this.#kept.get(this.#first)!);
+      this.#kept.delete(this.#first++);
     }
     this.#wake();
   }
@@ -136,85 +139,53 @@ export class History<Event extends Kept> {
     warnings: readonly string[] = [],
   ): Response {
     const leave = this.#parts.readers.enter(reader, () => over());
-    const start = this.#placeOf(lastId);
-    start.text += warnings.map((text) => `: warning: ${text}\n\n`).join("");
     const open: OpenStream = { reader, last: Infinity };
-    const lines = this.#lines(start, wants, open);
-    const encoder = new TextEncoder();
-    let isOver = false;
-    let wake = () => {};
-    this.#open.add(open);
-    const over = () => {
-      if (isOver) return;
-      isOver = true;
-      this.#open.delete(open);
+    const over = (): void => {
+      if (!this.#open.delete(open)) return;
       leave();
-      this.#wakes.delete(wake);
-      wake();
+      open.wake?.();
       if (this.#open.size === 0) this.#keeping.onIdle?.();
     };
-    const body = new ReadableStream<Uint8Array>({
-      pull: async (controller) => {
-        while (!isOver) {
-          const text = lines();
-          if (text !== "") {
-            return controller.enqueue(encoder.encode(text));
-          }
-          if (this.#hasEnded || open.last !== Infinity) break;
-          const isQuiet = await this.#wait((awake) => wake = awake);
-          if (isQuiet && !isOver) {
-            return controller.enqueue(encoder.encode(": alive\n\n"));
-          }
-        }
-        over();
-        try {
-          controller.close();
-        } catch {
-          // The reader has closed it already.
-        }
-      },
-      cancel: over,
-    }, { highWaterMark: 0 });
-    const headers = {
-      "content-type": "text/event-stream",
-      // Otherwise nginx holds events back until its buffer is full.
-      "x-accel-buffering": "no",
+    this.#open.add(open);
+    this.#epoch ??= hexOf(this.#parts.random.bytes(4));
+    const start = this.#placeOf(lastId);
+    start.text += warnings.map((text) => `: warning: ${text}\n\n`).join("");
+    return eventStream(this.#texts(start, wants, open), over, {
       // A reader that is disconnected before its first event has no other id to resume from.
       "last-event-id": `${this.#epoch}-${start.place}`,
-    };
-    return new Response(body, { headers });
+    });
   }
 
   #wake(): void {
-    for (const wake of this.#wakes) wake();
+    for (const { wake } of this.#open) wake?.();
   }
 
-  /** Returns a function that returns the next events as text, empty if there are none. */
-  #lines(
+  /** Yields the events after `place`, several at a time, with `text` before them. */
+  async *#texts(
     { place, text }: { place: number; text: string },
     wants: (event: Event) => boolean,
     open: OpenStream,
-  ): () => string {
-    return () => {
-      const first = this.#last - this.#kept.size + 1;
-      if (place < open.last && place + 1 < first) {
-        text += gap(first - 1 - place);
-        place = first - 1;
+  ): AsyncGenerator<string, void> {
+    for (; this.#open.has(open); text = "") {
+      if (place < open.last && place + 1 < this.#first) {
+        text += eventText("gap", { missed: this.#first - 1 - place });
+        place = this.#first - 1;
       }
-      let sent = 0;
-      while (place < Math.min(this.#last, open.last) && sent < chunkEventsMax) {
-        place++;
-        const event = this.#kept.get(place)!;
+      const last = Math.min(this.#last, open.last);
+      for (let sent = 0; place < last && sent < chunkEventsMax;) {
+        const event = this.#kept.get(++place)!;
         if (!wants(event)) continue;
         sent++;
-        text += `id: ${this.#epoch}-${place}\nevent: ${event.type}\ndata: ${
-          JSON.stringify(this.#keeping.toJson(event))
-        }\n\n`;
+        text += `id: ${this.#epoch}-${place}\n` +
+          eventText(event.type, this.#keeping.toJson(event));
       }
-      const next = text;
-      text = "";
-      return next;
-    };
+      if (text !== "") yield text;
+      else if (this.#hasEnded || open.last !== Infinity) return;
+      else {
+        const woken = new Promise<void>((wake) => open.wake = wake);
+        yield* keptAlive(this.#parts.clock, woken);
+      }
+    }
   }
 
   /** Finds the last event that a reader has received, and the text to send first. */
@@ -226,27 +197,7 @@ export class History<Event extends Kept> {
       return { place, text: "" };
     }
     // The id is from another history, before a restart for example. Send all events; how many it missed is unknown.
-    return { place: 0, text: epoch === undefined ? "" : gap(null) };
+    const gap = eventText("gap", { missed: null });
+    return { place: 0, text: epoch === undefined ? "" : gap };
   }
-
-  /** Resolves to false on the next event, or to true after an idle interval. */
-  #wait(register: (wake: () => void) => void): Promise<boolean> {
-    return new Promise((resolve) => {
-      const { clock } = this.#parts;
-      const done = (isQuiet: boolean) => {
-        clock.clearTimeout(timer);
-        this.#wakes.delete(wake);
-        resolve(isQuiet);
-      };
-      const wake = () => done(false);
-      const timer = clock.setTimeout(() => done(true), keepAliveMs);
-      this.#wakes.add(wake);
-      register(wake);
-    });
-  }
-}
-
-/** Reports the number of missed events; null if unknown. */
-function gap(missed: number | null): string {
-  return `event: gap\ndata: ${JSON.stringify({ missed })}\n\n`;
 }

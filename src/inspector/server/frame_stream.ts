@@ -1,9 +1,8 @@
 /**
- * Streams frames to browsers as server-sent events (WHATWG HTML, section 9.2). Each viewer gets the next frame after it has
+ * Streams frames to browsers as server-sent events . Each viewer gets the next frame after it has
  * read the one before, and an id with which it can change its options.
  * @module
  */
-import { inTime } from "../../ports/in_time.ts";
 import type { Clock, Random } from "../../ports/world.ts";
 import { FairSlots } from "../../protocol/general/fair_slots.ts";
 import { reasonOf } from "../../protocol/general/reason.ts";
@@ -11,15 +10,13 @@ import { hexOf } from "../../wire/built_ins.ts";
 import type { About } from "./about.ts";
 import type { ViewerOptions } from "../watch/frame.ts";
 import type { InspectorSource, Viewing } from "../watch/source.ts";
+import { eventStream, eventText, keptAlive } from "./event_stream.ts";
 
 /** Most open streams: enough for a team with several windows each. */
 export const viewersMax = 64;
 
 /** Most open streams of one user. */
 export const viewersPerUserMax = 32;
-
-/** Interval of comments that keep an idle connection open, in ms. Proxies close it later than that. */
-export const keepAliveMs = 15_000;
 
 /** Pause before a browser reconnects, in ms. */
 const retryMs = 1_000;
@@ -98,30 +95,9 @@ export class FrameStreams {
       viewing.close();
     };
     if (use.isEvicted || this.#farewell !== undefined) viewing.close();
-    const encoder = new TextEncoder();
-    const texts = this.#texts(id, viewing, use);
-    const body = new ReadableStream<Uint8Array>({
-      pull: async (controller) => {
-        const { done, value } = await texts.next();
-        if (!done) return controller.enqueue(encoder.encode(value));
-        over();
-        try {
-          controller.close();
-        } catch {
-          // The reader has closed it already.
-        }
-      },
-      cancel: over,
-    }, { highWaterMark: 0 });
-    return new Response(body, {
-      headers: {
-        "content-type": "text/event-stream",
-        // Compression would delay the events.
-        "cache-control": "no-store, no-transform",
-        // Stops nginx from buffering the stream.
-        "x-accel-buffering": "no",
-      },
-    });
+    // Compression would delay the events.
+    const headers = { "cache-control": "no-store, no-transform" };
+    return eventStream(this.#texts(id, viewing, use), over, headers);
   }
 
   async *#texts(
@@ -130,14 +106,10 @@ export class FrameStreams {
     use: Use,
   ): AsyncGenerator<string, void> {
     yield `retry: ${retryMs}\n\n${eventText("hello", { viewer: id })}`;
-    const { clock } = this.#parts;
     let reason = "";
     try {
       while (true) {
-        const next = viewing.next();
-        const isReady = next.then(() => true);
-        while (!await inTime(clock, keepAliveMs, isReady)) yield ": alive\n\n";
-        const frame = await next;
+        const frame = yield* keptAlive(this.#parts.clock, viewing.next());
         if (frame === undefined) break;
         yield `event: frame\ndata: ${frame}\n\n`;
       }
@@ -150,8 +122,4 @@ export class FrameStreams {
     reason = this.#farewell ?? (reason || "The stream has ended");
     yield eventText("bye", { reason });
   }
-}
-
-function eventText(type: string, data: object): string {
-  return `event: ${type}\ndata: ${JSON.stringify(data)}\n\n`;
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
+import { keepAliveMs } from "../../../src/inspector/server/event_stream.ts";
 import {
-  keepAliveMs,
   viewersMax,
   viewersPerUserMax,
 } from "../../../src/inspector/server/frame_stream.ts";
