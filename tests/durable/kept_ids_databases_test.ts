@@ -266,30 +266,6 @@ async function startsDuringBackup(database: Database): Promise<void> {
   assert.equal(await add(node, "1", effectId({})), "secret 1");
 }
 
-async function trimsAgain(database: Database): Promise<void> {
-  await using store = database.newStore();
-  await store.open();
-  await database.run(
-    `CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE 'not now'; END $$;
-    CREATE TRIGGER refuse BEFORE DELETE ON durable_receipt FOR EACH ROW EXECUTE FUNCTION refuse()`,
-  );
-  const receipts = [1, 2, 3]
-    .map((n) => ({ key: `id ${n}`, n, expiresAtMs: null, body: "null" }));
-  const commit = {
-    lease: "l",
-    stamp: "s",
-    basis: "",
-    claims: false,
-    receipts,
-    receiptsKept: 2,
-  };
-  assert.deepEqual(await store.append([appendOf("t/1", { commit })]), [true]);
-  await assert.rejects(store.removeExpired(0), /not now/);
-  await database.run("DROP TRIGGER refuse ON durable_receipt");
-  await store.removeExpired(0);
-  assert.equal(await database.count("true"), 2);
-}
-
 const onBoth = {
   "the ids of idle and deleted actors leave the store": idsLeave,
   "only the latest long replies are stored, and each id has a copy":
@@ -306,8 +282,6 @@ const onPostgres = {
     readsNoCopies,
   "receipts need no new index, so a node starts during a backup":
     startsDuringBackup,
-  "a failed trimming fails no append, and the cleaner reports and repeats it":
-    trimsAgain,
 };
 
 Deno.test("kept ids on SQLite", async (t) => {

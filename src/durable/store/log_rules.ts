@@ -1,6 +1,6 @@
 /**
  * How logs are read and written, for the stores that have their tables at hand: memory and SQLite. PostgreSQL follows the
- * same rules in `postgres_log_runs.ts`.
+ * same rules in `postgres_logs.ts`.
  *
  * @module
  */

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { typeNameOf } from "../../format/message.ts";
 import { digest } from "../../format/receipts.ts";
 import type { StateFilter } from "../state_filter.ts";
 import type { AppendRow } from "../append_rows.ts";
@@ -17,14 +18,17 @@ const KEPT = 200;
 
 export const MARK = "...#";
 
-export function hasLongValue(
-  { id, value }: Pick<AppendRow, "id" | "value">,
-): boolean {
-  return value.length > KEPT &&
-    new TextEncoder().encode(typeOf(id) + value + id).length > BYTES_MAX;
+/** Returns the row as it is, unless its value is too long. */
+export function withShortValue<Row extends Pick<AppendRow, "id" | "value">>(
+  row: Row,
+): Row & Pick<AppendRow, "longValue"> {
+  const { id, value } = row;
+  const isLong = value.length > KEPT &&
+    new TextEncoder().encode(typeNameOf(id) + value + id).length > BYTES_MAX;
+  return isLong ? { ...row, value: shortened(value), longValue: value } : row;
 }
 
-export function shortened(value: string): string {
+function shortened(value: string): string {
   const start = value.slice(0, KEPT).replace(/[\ud800-\udbff]$/, " ");
   return start + MARK + digest(value);
 }
@@ -51,8 +55,4 @@ export async function lengthening(
   );
   const long = new Map(rows.map((row) => [row.value, String(row.long_value)]));
   return (value) => long.get(value) ?? value;
-}
-
-export function typeOf(id: string): string {
-  return id.slice(0, id.indexOf("/"));
 }

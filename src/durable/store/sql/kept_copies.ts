@@ -7,7 +7,6 @@
  *
  * @module
  */
-import type { Receipt } from "../../../ports/coordination.ts";
 import { KEPT_PREFIX } from "../../format/receipts.ts";
 import { type Run, sql } from "./sql.ts";
 import { NEVER } from "./times.ts";
@@ -18,10 +17,11 @@ const AT_ONCE_MAX = 1_000, PAGE_MAX = 5_000;
 /** The first key after those of all copies. */
 const KEPT_END = `${KEPT_PREFIX}~`;
 
+/** A reminder is a receipt whose `n` is the `seq` of the deleting append. The copies of the next actor have higher numbers. */
 export const REMINDER_KEY = "erase copies";
 
 /** No other receipt has this expiry, so the index finds the reminders, and no release removes one as expired. */
-const REMINDER_EXPIRY = NEVER - 1;
+export const REMINDER_EXPIRY: number = NEVER - 1;
 
 /** The conditions for the keys before and after those of the copies. With `OR`, a plan could read the copies too. */
 export const besideCopies: readonly string[] = [
@@ -33,16 +33,6 @@ export const besideCopies: readonly string[] = [
 export function excessCopy(id: string): string {
   return `SELECT true FROM durable_receipt WHERE id = ${id} AND key > '${KEPT_PREFIX}' AND key < '${KEPT_END}'
     ORDER BY key LIMIT 1 OFFSET ${AT_ONCE_MAX}`;
-}
-
-/** `seq` is that of the deleting append. The copies of the next actor with this key have higher numbers. */
-export function reminderOf(seq: number): Receipt {
-  return {
-    key: REMINDER_KEY,
-    n: seq,
-    expiresAtMs: REMINDER_EXPIRY,
-    body: null,
-  };
 }
 
 /** A reminder is removed last, so any node finishes an erasure that was interrupted. */
