@@ -18,8 +18,11 @@ async function scrapes(): Promise<string[]> {
 Deno.test("the alert rule fires only if changes stay unsaved", {
   ignore: needs("promtool"),
 }, async () => {
-  const page = await Deno.readTextFile(
-    new URL("../../../docs/guides/keyed.md", import.meta.url),
+  const rules = await Deno.readTextFile(
+    new URL(
+      "../../../docs/examples/service/saved_alerts.yaml",
+      import.meta.url,
+    ),
   );
   const tests = (await scrapes()).map((text, isBad) => ({
     input_series: Array.from(
@@ -34,7 +37,6 @@ Deno.test("the alert rule fires only if changes stay unsaved", {
   }));
   const cwd = await Deno.makeTempDir();
   try {
-    const rules = /```yaml\n(groups:.*?)```/s.exec(page)![1]!;
     await Deno.writeTextFile(`${cwd}/rules.yml`, rules);
     await Deno.writeTextFile(
       `${cwd}/test.yml`,
