@@ -23,6 +23,7 @@ import {
 import { alone } from "../handlers/cases.ts";
 import { testKinds } from "../postpone/cluster.ts";
 import { asker, till } from "./cases.ts";
+import { begun } from "../keyed/begun.ts";
 
 const reply = { type: "reply", value: "5" } as const;
 const wanted = { id: "a", isKept: true };
@@ -68,7 +69,7 @@ Deno.test("the id of work whose reply 0.13.0 has left owed still gets its day", 
 Deno.test("a displaced id takes 20 characters, and expires between five minutes and 30 s later", () => {
   const receipts = new Receipts();
   for (let n = 0; n < RECEIPTS_MAX + 2; n++) {
-    receipts.begin(`${n}`, ["12345678", n]);
+    begun(receipts, `${n}`, ["12345678", n]);
   }
   const packed = receipts.packed(), loaded = new Receipts(packed);
   assert.deepEqual(packed.older!.map(([, text]) => text.length), [20, 20]);

@@ -7,6 +7,7 @@ import {
   RECEIPTS_MAX,
 } from "../../src/protocol/messaging/keyed_receipts.ts";
 import { SENDERS_MAX } from "../../src/protocol/messaging/keyed_senders.ts";
+import { begun } from "./begun.ts";
 
 const takers = new Placement("abc");
 const keys = Array.from({ length: 50 }, (_, n) => `room/${n}`);
@@ -113,10 +114,13 @@ Deno.test("the owner tells hosts of second copies, as long as there are any", ()
 
 Deno.test("a key remembers a limited number of requests and senders", () => {
   const receipts = new Receipts();
-  for (let n = 0; n <= RECEIPTS_MAX; n++) receipts.begin(`${n}`);
+  const requests = Array.from(
+    { length: RECEIPTS_MAX + 1 },
+    (_, n) => begun(receipts, `${n}`),
+  );
   for (let n = 0; n <= SENDERS_MAX; n++) receipts.isNew(`${n}`, 5);
-  receipts.end({ tag: "0" } as never, "snapshot", 0);
-  receipts.end({ tag: "1" } as never, [3, "7"], 0);
+  receipts.end(requests[0]!, "snapshot", 0);
+  receipts.end(requests[1]!, [3, "7"], 0);
   const moved = new Receipts(receipts.packed());
   assert.deepEqual(["0", "1", "2"].map((id) => moved.find(id)), [undefined, [
     3,

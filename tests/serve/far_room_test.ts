@@ -9,6 +9,7 @@ import {
 import { Receipts } from "../../src/protocol/messaging/keyed_receipts.ts";
 import { Peer } from "../../src/protocol/messaging/peer.ts";
 import { numbers, room } from "./room.ts";
+import { begun } from "../keyed/begun.ts";
 
 /** The answers that nodes send each other during `work`. */
 async function answersIn(work: () => Promise<unknown>): Promise<string[]> {
@@ -125,13 +126,14 @@ const stepOf = (
 Deno.test("what an actor keeps of a page doesn't grow with its events", () => {
   const receipts = new Receipts(), sizes = [];
   for (let n = 1_000; n < 3_000; n++) {
+    const request = begun(receipts, `${n}`);
     const end = receipts.lanes.begin(
       stepOf("page", n),
       `${n}`,
       "move",
-      receipts.begin(`${n}`),
+      request,
     );
-    receipts.end({ tag: `${n}` } as never, [3, "7"], 0);
+    receipts.end(request, [3, "7"], 0);
     end([3, "7"]);
     sizes.push(JSON.stringify(receipts.packed()).length);
   }
@@ -148,7 +150,7 @@ Deno.test("what an actor keeps of a page doesn't grow with its events", () => {
 Deno.test("an actor that has forgotten a page doesn't take its repetition for a new event", () => {
   const lanes = new Lanes({ hasForgotten: false, all: [] }, () => {});
   for (const n of numbers(LANES_MAX + 1)) {
-    lanes.begin(stepOf(`${n}`, 1), "id", "move", new Set())("snapshot");
+    lanes.begin(stepOf(`${n}`, 1), "id", "move", {} as never)("snapshot");
   }
   const steps = [
     stepOf("0", 1, Try.AGAIN),

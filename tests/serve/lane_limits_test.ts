@@ -17,7 +17,7 @@ const step = (
   lane = "a",
 ): Step => [lane, null, n, 0, 0, Try.AGAIN, 0];
 const take = (lanes: Lanes, step: Step) =>
-  lanes.begin(step, "id", "add", new Set())("snapshot");
+  lanes.begin(step, "id", "add", {} as never)("snapshot");
 
 scenario(
   "skipped numbers stay skipped through a move, and no host takes them for processed",
