@@ -4,7 +4,7 @@
  * @module
  */
 import { fromPromise } from "xstate";
-import type { Logic, Scope, Snapshot } from "./xstate_internals.ts";
+import type { Logic, Scope, Snapshot } from "../xstate/private_types.ts";
 
 /** The `cause` of a signal's `reason`. */
 export type AbortCause = keyof typeof messages;

@@ -8,14 +8,10 @@
  */
 import type { Observer, Subscription } from "xstate";
 import { type Family, numberOf } from "./family.ts";
-import {
-  type AnyEvent,
-  isRunning,
-  type Ref,
-  type Snapshot,
-} from "./xstate_internals.ts";
+import type { AnyEvent, Ref, Snapshot } from "../xstate/private_types.ts";
 import { showSnapshots } from "../xstate/actor_hooks.ts";
 import { replaceLookup } from "../xstate/system_hooks.ts";
+import { isRunning } from "../xstate/system.ts";
 
 interface Listener extends Observer<Snapshot> {
   emitted?(event: AnyEvent): void;

@@ -6,12 +6,15 @@
 import type { AnyStateMachine } from "xstate";
 import { childTypeOf } from "./durable_child.ts";
 import {
-  type Implementation,
+  actionsOf,
+  builtInOf,
+  childLogicsOf,
+  logicOf,
   type MachineNode,
+  machinesIn,
   nodesOf,
-  transitionsOf,
-} from "./machine_nodes.ts";
-import { isMachine, type Logic, logicOf } from "./xstate_internals.ts";
+} from "../xstate/machine_nodes.ts";
+import type { Logic } from "../xstate/private_types.ts";
 
 const SNAPSHOT = "xstate.snapshot.";
 
@@ -19,52 +22,31 @@ const advice =
   "Pass the parent's `self` in the input, and let the child send events to it";
 
 /** Lists the warnings for a machine and its ordinary child machines, each with its place. */
-export function childWarningsOf(
-  machine: AnyStateMachine,
-  seen: Set<object> = new Set(),
-): readonly string[] {
-  if (seen.has(machine)) return [];
-  seen.add(machine);
-  const nodes = nodesOf(machine);
-  const logics = logicsIn(machine);
-  const own = nodes.flatMap((node) => warningsIn(machine, node));
-  // What `enqueueActions` or `assign` spawns can't be seen, but it is durable if the machine has nothing else to spawn.
-  const spawnsOnlyChildren = logics.length > 0 &&
-    logics.every((logic) => childTypeOf({ logic }) !== undefined);
-  const spawned = own.length > 0 || !spawnsOnlyChildren
-    ? []
-    : nodes.flatMap(({ id, transitions }) =>
+export function childWarningsOf(root: AnyStateMachine): readonly string[] {
+  return machinesIn(root).flatMap((machine) => {
+    const nodes = nodesOf(machine), types = childTypesOf(machine);
+    const own = nodes.flatMap((node) => warningsIn(machine, node));
+    // What `enqueueActions` or `assign` spawns can't be seen, but it is durable if the machine has nothing else to spawn.
+    const spawnsOnlyChildren = types.length > 0 && !types.includes(undefined);
+    if (own.length > 0 || !spawnsOnlyChildren) return own;
+    return nodes.flatMap(({ id, transitions }) =>
       [...transitions.keys()].filter((type) => type.startsWith(SNAPSHOT)).map(
         (type) =>
           `${id}, on ${type}: syncSnapshot doesn't get the states of a durable child. ${advice}`,
       )
     );
-  return [
-    ...own,
-    ...spawned,
-    ...logics.flatMap((logic) =>
-      isMachine(logic) ? childWarningsOf(logic, seen) : []
-    ),
-  ];
+  });
 }
 
 /** Lists the types of the durable children that a machine or its ordinary child machines can start. */
-export function childTypesIn(machine: AnyStateMachine): readonly string[] {
-  const machines = new Set([machine]), types = new Set<string>();
-  for (const logic of machines.values().flatMap(logicsIn)) {
-    const type = childTypeOf({ logic });
-    if (type !== undefined) types.add(type);
-    else if (isMachine(logic)) machines.add(logic);
-  }
-  return [...types];
+export function childTypesIn(root: AnyStateMachine): readonly string[] {
+  const types = new Set(machinesIn(root).flatMap(childTypesOf));
+  return [...types].filter((type) => type !== undefined);
 }
 
-function logicsIn(machine: AnyStateMachine): readonly Logic[] {
-  const names = [
-    ...Object.keys(machine.implementations.actors),
-    ...nodesOf(machine).flatMap(({ invoke }) => invoke).map(({ src }) => src),
-  ];
-  return names.flatMap((name) => logicOf(machine, name) ?? []);
+/** Has undefined for each logic of an ordinary child. */
+function childTypesOf(machine: AnyStateMachine): (string | undefined)[] {
+  return childLogicsOf(machine).map(([, logic]) => childTypeOf({ logic }));
 }
 
 function warningsIn(
@@ -80,27 +62,13 @@ function warningsIn(
       `${node.id}: ${option} doesn't get the states of the durable child ${type}. ${advice}`,
     ];
   };
-  const actions = [
-    ...node.entry,
-    ...node.exit,
-    ...transitionsOf(node).flatMap(({ actions }) => actions),
-  ];
   return [
     ...node.invoke.flatMap(({ src, onSnapshot }) =>
       onSnapshot ? warn("onSnapshot", src) : []
     ),
-    ...actions.flatMap((action) => {
+    ...actionsOf(node).flatMap((action) => {
       const { syncSnapshot, src } = builtInOf(machine, action);
       return syncSnapshot ? warn("syncSnapshot", src) : [];
     }),
   ];
-}
-
-/** The properties that `spawnChild` gives to its action. */
-function builtInOf(
-  { implementations: { actions } }: AnyStateMachine,
-  action: Implementation,
-): { readonly syncSnapshot?: boolean; readonly src?: unknown } {
-  if (typeof action === "function") return action as object;
-  return Object(actions[typeof action === "string" ? action : action.type]);
 }

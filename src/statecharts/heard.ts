@@ -5,7 +5,7 @@
  * @module
  */
 import { sessionOf } from "../wire/gossiperl/batch.ts";
-import type { Ref, Snapshot } from "./xstate_internals.ts";
+import type { Ref, Snapshot } from "../xstate/private_types.ts";
 
 /** The ids of the events that listeners with `skipOlder` have got. Others are neither recorded nor skipped. */
 export const eventIds: WeakMap<object, string> = new WeakMap();

@@ -5,23 +5,17 @@
  */
 import type { AnyStateMachine } from "xstate";
 import {
+  type BuiltIn,
+  builtInOf,
   type Implementation,
   type MachineNode,
+  machinesIn,
+  nameOf,
   nodesOf,
   transitionsOf,
-} from "./machine_nodes.ts";
-import { nameOf } from "./xstate_internals.ts";
+} from "../xstate/machine_nodes.ts";
 
 type Kind = "action" | "actor" | "delay" | "guard";
-
-/** Properties of XState's built-in actions and guards. */
-interface BuiltIn {
-  readonly type?: string;
-  readonly src?: unknown;
-  readonly to?: unknown;
-  readonly delay?: unknown;
-  readonly guards?: readonly Implementation[];
-}
 
 interface Problem {
   /** The place, the problem, and what to write instead. */
@@ -43,19 +37,11 @@ export function missingNamesOf(
     .filter(({ isMissing }) => isMissing).map(({ text }) => text);
 }
 
-/** Custom logic may copy a few properties of a machine, such as `root`. */
-export function isMachine(logic: unknown): logic is AnyStateMachine {
-  return "implementations" in Object(logic) &&
-    "getStateNodeById" in Object(logic);
-}
-
 function problemsWithChildren(root: AnyStateMachine): readonly Problem[] {
-  const found: Problem[] = [], machines = new Set([root]);
-  const addChild = (logic: unknown): void => {
-    if (isMachine(logic)) machines.add(logic);
-  };
+  const found: Problem[] = [], machines = new Set(machinesIn(root));
+  const addChild = (logic: unknown): void =>
+    machinesIn(logic).forEach((machine) => machines.add(machine));
   for (const machine of machines) {
-    Object.values(machine.implementations.actors).forEach(addChild);
     found.push(
       ...nodesOf(machine).flatMap((node) => problemsIn(machine, node, addChild))
         .filter(({ isMissing }) => isMissing || machine === root),
@@ -64,7 +50,7 @@ function problemsWithChildren(root: AnyStateMachine): readonly Problem[] {
   return found;
 }
 
-/** `addChild` gets the logic that the state invokes or spawns without a name. */
+/** `addChild` gets the logic that the state spawns without a name. */
 function problemsIn(
   machine: AnyStateMachine,
   node: MachineNode,
@@ -88,12 +74,9 @@ function problemsIn(
     // A wrong import leaves `undefined` in a list of actions.
     action ??= String(action);
     if (typeof action !== "function") {
-      const name = typeof action === "string" ? action : action.type;
-      check(place, "action", name);
-      action = actions[name] as Implementation;
-      if (typeof action !== "function") return;
+      check(place, "action", typeof action === "string" ? action : action.type);
     }
-    const { type, src, to, delay } = action as unknown as BuiltIn;
+    const { type, src, to, delay } = builtInOf(machine, action);
     if (type === "xstate.spawnChild") {
       addChild(src);
       if (typeof src === "string") check(place, "actor", src);
@@ -128,7 +111,6 @@ function problemsIn(
     for (const action of actions) checkAction(place, action);
     checkGuard(place, guard);
   }
-  for (const { src } of [node.config.invoke ?? []].flat()) addChild(src);
   for (const { src } of node.invoke) {
     if (!src.startsWith("xstate.invoke.")) check(node.id, "actor", src);
   }

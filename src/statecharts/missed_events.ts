@@ -4,7 +4,7 @@
  * @module
  */
 import { placeOf } from "./family.ts";
-import type { Ref } from "./xstate_internals.ts";
+import type { Ref } from "../xstate/private_types.ts";
 import { Attached } from "../xstate/attached.ts";
 
 /** The callbacks to which an event was sent. That is stored with them. */

@@ -10,7 +10,7 @@ import type { AnyStateMachine } from "xstate";
 import { isPlainObject } from "../wire/etf/term.ts";
 import { copyOf, literalOf } from "./literal_context.ts";
 import { childrenIn, type StoredSnapshot } from "./stored_machine.ts";
-import { isMachine, logicOf } from "./xstate_internals.ts";
+import { isMachine, logicOf } from "../xstate/machine_nodes.ts";
 
 /** The fields that each machine of an actor has or once had, by the machine's number. */
 export type KnownFields = ReadonlyMap<number | undefined, readonly string[]>;

@@ -12,7 +12,7 @@ import {
   createMachine,
 } from "xstate";
 import type { StoredMachine } from "./stored_machine.ts";
-import type { Ref } from "./xstate_internals.ts";
+import type { Ref } from "../xstate/private_types.ts";
 
 interface Context {
   readonly input?: unknown;

@@ -8,6 +8,7 @@ import { Attached } from "./attached.ts";
 import type { AnyRef } from "./logic.ts";
 import { isLost, logicOf, systemIdOf } from "./system.ts";
 import type { OwnIds } from "./system_hooks.ts";
+import { nodesOf } from "./machine_nodes.ts";
 
 /** On the system of a tree: the actors in all its views by system id, oldest first. */
 const holdersOf = new Attached<Map<string, Set<AnyRef>>>();
@@ -68,10 +69,6 @@ export function ownIds(self: AnyRef): OwnIds {
 
 /** Whether a state of the actor's machine invokes a child with that system id. */
 function invokes(ref: AnyRef, id: string): boolean {
-  const { idMap } = logicOf(ref) as {
-    readonly idMap?: Map<string, { invoke: { systemId?: string }[] }>;
-  };
-  return idMap?.values().some(({ invoke }) =>
-    invoke.some(({ systemId }) => systemId === id)
-  ) ?? false;
+  return nodesOf(logicOf(ref))
+    .some(({ invoke }) => invoke.some(({ systemId }) => systemId === id));
 }

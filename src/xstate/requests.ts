@@ -10,6 +10,12 @@
 import { ignored } from "./microsteps.ts";
 import { onStepEnd } from "./step_ends.ts";
 import { hooks } from "./step_hooks.ts";
+import {
+  builtInOf,
+  covers,
+  type MachineNode,
+  machinesIn,
+} from "./machine_nodes.ts";
 
 /** The same symbol as in `wire/values/plain.ts`, whose encoder leaves such a `reply` out. */
 const ADDED_REPLY = Symbol.for("rookery.addedReply");
@@ -41,33 +47,24 @@ class RequestTypes {
   readonly ignored = ignored;
   /** Whether it may answer a type that is not known as a request: with the option `to`, or within `enqueueActions`. */
   answersAny = false;
-  /** The `src` of each `invoke`. */
-  readonly invoked: any[] = [];
   /** For each type or wildcard that has a transition: whether one of those has the action `reply`. */
   readonly #declared = new Map<string, boolean>();
   /** The longest first. */
   readonly #wildcards: readonly string[];
   readonly #learned = new Set<string>();
 
-  constructor({ root, implementations }: any) {
-    const states = new Set<any>(root ? [root] : []);
+  constructor(logic: any) {
+    // The machine's own map by ids would lack one of two states with the same id.
+    const states = new Set<MachineNode>(logic.root ? [logic.root] : []);
     for (const state of states) {
       for (const each of Object.values(state.states)) states.add(each);
-      for (const { src } of [state.config.invoke ?? []].flat()) {
-        this.invoked.push(src);
-      }
       for (const [type, transitions] of state.transitions) {
-        const actions = transitions.flatMap(({ actions }: any) => actions)
-          .map((use: any) =>
-            typeof use === "function"
-              ? use
-              : implementations.actions[use.type ?? use]
-          );
+        const actions = transitions.flatMap(({ actions }) => actions)
+          .map((action) => builtInOf(logic, action));
         const isRequest = actions
-          .some((action: any) => action?.type === "reply" && !action.isLate);
+          .some(({ type, isLate }) => type === "reply" && !isLate);
         this.#declared.set(type, isRequest || !!this.#declared.get(type));
-        this.answersAny ||= actions
-          .some((action: any) => action?.isLate || action?.collect);
+        this.answersAny ||= actions.some((it) => it.isLate || it.collect);
       }
     }
     this.#wildcards = [...this.#declared.keys()]
@@ -77,7 +74,7 @@ class RequestTypes {
   /** As in XState, the most specific transitions count. */
   has(type: string): boolean {
     const isDeclared = this.#declared.get(type) ?? this.#declared.get(
-      this.#wildcards.find((each) => `${type}.`.startsWith(each.slice(0, -1)))!,
+      this.#wildcards.find((each) => covers(each, type))!,
     );
     return isDeclared || this.#learned.has(type);
   }
@@ -169,16 +166,8 @@ hooks.resumeReply = resumeReply;
 
 /** Whether a machine, or one below it, has the action `reply` for this type or for any. */
 function mayAnswer(logic: object, type: string): boolean {
-  const all = new Set<any>([logic]);
-  for (const each of all) {
-    const types = typesOf(each);
-    if (types.has(type) || types.answersAny) return true;
-    const named = Object.values<any>(each.implementations.actors);
-    for (const child of [...named, ...types.invoked]) {
-      if (child?.root) all.add(child);
-    }
-  }
-  return false;
+  return machinesIn(logic).map(typesOf)
+    .some((types) => types.has(type) || types.answersAny);
 }
 
 /** Returns the data of an event. It doesn't read `reply`, since reading that is a promise to answer. */

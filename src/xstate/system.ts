@@ -24,29 +24,17 @@ import {
   type TreeHooks,
   treeHooksOf,
 } from "./system_hooks.ts";
+import {
+  type AnyEvent,
+  ended,
+  notStarted,
+  type Ref,
+  running,
+  type Snapshot,
+  type System,
+} from "./private_types.ts";
 
 export { sharedSystemOf };
-
-/** The internals of an actor that its public type hides. */
-interface ActorInternals {
-  readonly sessionId: string;
-  readonly systemId?: string;
-  readonly logic: Logic;
-  readonly _parent?: AnyRef;
-  readonly _processingStatus: number;
-  readonly _snapshot?: AnyState;
-  readonly options: { readonly input?: unknown };
-  _stop(): void;
-}
-
-/** XState's `ProcessingStatus`, which it doesn't export. */
-const notStarted = 0, running = 1, ended = 2;
-
-interface SystemInternals extends TimerSystem {
-  readonly _clock: { nowMs?(): number; wallMs?(): number };
-  _unregister(ref: AnyRef): void;
-  _relay(source: AnyRef | undefined, target: AnyRef, event: unknown): void;
-}
 
 interface EndEvent {
   readonly type: string;
@@ -60,7 +48,7 @@ class Tree implements TreeHooks {
   readonly roots = new Set<AnyRef>();
   readonly isLost = isLost;
 
-  constructor({ _clock: clock }: SystemInternals) {
+  constructor({ _clock: clock }: System) {
     this.lifecycle = new Lifecycle(
       () => clock.nowMs?.() ?? performance.now(),
       () => clock.wallMs?.() ?? Date.now(),
@@ -85,7 +73,7 @@ class Tree implements TreeHooks {
     if (!findState(ref)?.children) return;
     if (!hasEndedInOrder(ref)) return reap(ref);
     for (const child of childrenOf(ref).toReversed()) {
-      (child as unknown as ActorInternals)._stop();
+      (child as Ref)._stop();
       freeSystemIds(child);
     }
   }
@@ -114,7 +102,7 @@ function findTree(ref: AnyRef): Tree | undefined {
 export function adopt(ref: AnyRef): Lifecycle {
   const known = findTree(ref);
   if (known) return known.lifecycle;
-  const system = sharedSystemOf(ref) as unknown as SystemInternals;
+  const system = sharedSystemOf(ref) as System & TimerSystem;
   requirePrivateMembers({ actor: ref, system });
   const tree = new Tree(system);
   hookTree(ref, tree);
@@ -152,8 +140,8 @@ export function hasEnded(ref: AnyRef): boolean {
 }
 
 /** The actor's snapshot. During its construction it has none, and XState's development build throws in `getSnapshot()`. */
-export function snapshotOf(ref: AnyRef): AnyState | undefined {
-  return (ref as unknown as ActorInternals)._snapshot;
+export function snapshotOf(ref: AnyRef): Snapshot | undefined {
+  return (ref as Ref)._snapshot;
 }
 
 /**
@@ -161,17 +149,17 @@ export function snapshotOf(ref: AnyRef): AnyState | undefined {
  * actor gets a new one.
  */
 export function sessionIdOf(ref: AnyRef): string {
-  return (ref as unknown as ActorInternals).sessionId;
+  return (ref as Ref).sessionId;
 }
 
 /** Advanced. Returns the id by which `system.get` finds the actor, or undefined if the actor has none. */
 export function systemIdOf(ref: AnyRef): string | undefined {
-  return (ref as unknown as ActorInternals).systemId;
+  return (ref as Ref).systemId;
 }
 
 /** Advanced. Returns the logic of an actor. */
 export function logicOf(ref: AnyRef): Logic {
-  return (ref as unknown as ActorInternals).logic;
+  return (ref as Ref).logic as Logic;
 }
 
 /** Advanced. The root of the actor's system. */
@@ -183,12 +171,12 @@ export function rootOf(ref: AnyRef): AnyRef {
 
 /** Advanced. The actor's parent; undefined for the root. */
 export function parentOf(ref: AnyRef): AnyRef | undefined {
-  return (ref as unknown as ActorInternals)._parent;
+  return (ref as Ref)._parent;
 }
 
 /** Advanced. Returns the input of an actor. */
 export function inputOf(ref: AnyRef): unknown {
-  return (ref as unknown as ActorInternals).options.input;
+  return (ref as Ref).options.input;
 }
 
 /**
@@ -231,7 +219,11 @@ export function isAbout(ref: AnyRef, { type, error }: EndEvent): boolean {
 
 /** Advanced. Sends `event` to `target`. XState's inspection events show `source` as the sender. */
 export function relay(source: AnyRef, target: AnyRef, event: unknown): void {
-  (source.system as unknown as SystemInternals)._relay(source, target, event);
+  (source as Ref).system._relay(
+    source as Ref,
+    target as Ref,
+    event as AnyEvent,
+  );
 }
 
 /** Calls `dispose` once, as soon as `ref` ends, even in the middle of one of its steps. */
@@ -288,10 +280,10 @@ export function terminate(ref: AnyRef): void {
   if (parent && isInStep(ref) && isInCrash(parent)) noteCleared(ref);
   dispose(ref);
   if (!hasEndedInOrder(ref)) reapMuted(ref);
-  (ref as unknown as ActorInternals)._stop();
+  (ref as Ref)._stop();
   // XState keeps the actor registered if it is in the middle of a step or never started. Its successor needs the system
   // id.
-  (ref.system as unknown as SystemInternals)._unregister(ref);
+  (ref as Ref).system._unregister(ref as Ref);
   findTree(ref)?.ended(ref);
 }
 
@@ -337,7 +329,7 @@ function hasEndedInOrder(ref: AnyRef): boolean {
 }
 
 function freeSystemIds(ref: AnyRef): void {
-  (ref.system as unknown as SystemInternals)._unregister(ref);
+  (ref as Ref).system._unregister(ref as Ref);
   childrenOf(ref).forEach(freeSystemIds);
 }
 
@@ -358,5 +350,5 @@ export function isLost(ref: AnyRef): boolean {
 }
 
 function statusOf(ref: AnyRef): number {
-  return (ref as unknown as ActorInternals)._processingStatus;
+  return (ref as Ref)._processingStatus;
 }

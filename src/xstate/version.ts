@@ -3,16 +3,7 @@
  *
  * @module
  */
-
-interface Machine {
-  readonly implementations?: {
-    readonly actors: Readonly<Record<string, unknown>>;
-  };
-  readonly idMap?: ReadonlyMap<
-    string,
-    { readonly id: string; readonly config: { readonly invoke?: unknown } }
-  >;
-}
+import { childLogicsOf, isWholeMachine } from "./machine_nodes.ts";
 
 /** Machines that were checked, since a program may spawn one thousands of times. */
 const checked = new WeakSet<object>();
@@ -43,14 +34,7 @@ function placeIn(logic: unknown, seen: Set<object>): string | undefined {
   // In XState 5, `initialTransition` is a function of the module. In 6, all logic has it as a method.
   if ("initialTransition" in logic) return "";
   seen.add(logic);
-  const { implementations, idMap } = logic as Machine;
-  const parts = Object.entries(implementations?.actors ?? {})
-    .map(([name, part]): [string, unknown] => [`the actor "${name}"`, part]);
-  for (const { id, config } of idMap?.values() ?? []) {
-    for (const invoke of [config.invoke ?? []].flat()) {
-      parts.push([`the invoke of "${id}"`, (invoke as { src: unknown }).src]);
-    }
-  }
+  const parts = isWholeMachine(logic) ? childLogicsOf(logic) : [];
   for (const [name, part] of parts) {
     const inner = placeIn(part, seen);
     if (inner !== undefined) return inner ? `${inner} of ${name}` : name;

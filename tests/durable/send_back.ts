@@ -1,4 +1,4 @@
-import type { AnyEvent, Ref } from "../../src/statecharts/xstate_internals.ts";
+import type { AnyEvent, Ref } from "../../src/xstate/private_types.ts";
 
 /** Lets a promise send an event to its parent as a callback's `sendBack` does, with itself as the sender. */
 export function sendBack(self: object, event: AnyEvent): void {

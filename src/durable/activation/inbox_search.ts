@@ -7,7 +7,7 @@
  * @module
  */
 import type { InboxEntry } from "../../ports/coordination.ts";
-import type { AnyEvent } from "../../statecharts/xstate_internals.ts";
+import type { AnyEvent } from "../../xstate/private_types.ts";
 import { encodeValue } from "../../wire/values/encode.ts";
 import type { LoadedActor } from "../actor/loaded_actor.ts";
 import { decodeInboxEvent } from "../format/inbox_event.ts";

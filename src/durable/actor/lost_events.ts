@@ -13,7 +13,7 @@ import {
   handles,
   type MachineNode,
   nodesOf,
-} from "../../statecharts/machine_nodes.ts";
+} from "../../xstate/machine_nodes.ts";
 import type { Bookkeeping } from "../format/record.ts";
 import { Ignored } from "../format/refused.ts";
 

@@ -9,7 +9,7 @@ import type { Receipt } from "../../ports/coordination.ts";
 import type { Step } from "../../ports/store.ts";
 import type { Ending } from "../../problems/detectors/operations.ts";
 import { stateText } from "../../statecharts/machine_nodes.ts";
-import type { AnyEvent } from "../../statecharts/xstate_internals.ts";
+import type { AnyEvent } from "../../xstate/private_types.ts";
 import type { SentEvent } from "../format/message.ts";
 import { type Bookkeeping, historyText } from "../format/record.ts";
 import {

@@ -6,7 +6,7 @@
  *
  * @module
  */
-import type { MachineNode } from "../../statecharts/machine_nodes.ts";
+import type { MachineNode } from "../../xstate/machine_nodes.ts";
 
 type Path = readonly string[];
 

@@ -10,7 +10,7 @@ import { applyChanges, readPages, writeBatch } from "../store/log_rules.ts";
 import { MemoryLogs } from "../store/memory/memory_logs.ts";
 import { rootOf } from "../../statecharts/family.ts";
 import { clockOf } from "../../xstate/accessors.ts";
-import type { Ref } from "../../statecharts/xstate_internals.ts";
+import type { Ref } from "../../xstate/private_types.ts";
 import { ActorLogs } from "./actor_logs.ts";
 import { Readers } from "./reader.ts";
 

@@ -13,7 +13,7 @@ import {
   rootOf,
 } from "../../otp/mod.ts";
 import { logicOf } from "../../xstate/system.ts";
-import { nodesOf } from "../../statecharts/machine_nodes.ts";
+import { nodesOf } from "../../xstate/machine_nodes.ts";
 import { cut } from "../recent/brief.ts";
 import { nameCharsMax, namesOf } from "../recent/names.ts";
 import type { TimedActor } from "./busy_tally.ts";

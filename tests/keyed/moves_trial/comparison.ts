@@ -7,11 +7,12 @@
 import assert from "node:assert/strict";
 import { VirtualClock } from "rookery/sim";
 import { createActor } from "xstate";
-import { ended, isRunning } from "../../../src/statecharts/xstate_internals.ts";
+import { ended } from "../../../src/xstate/private_types.ts";
 import { Cluster } from "./cluster.ts";
 import { Dice } from "./dice.ts";
 import { Outside } from "./outside.ts";
 import { EVENTS, randomMachine } from "./random_machine.ts";
+import { isRunning } from "../../../src/xstate/system.ts";
 
 const STEP_MS = 5_000, DRAIN_MS = 1_000;
 

@@ -1,6 +1,6 @@
 /**
- * The parts of XState that its types hide and this folder uses. `tests/durable/xstate_contract_test.ts` and
- * `tests/oracle` check them.
+ * XState's actors and systems, with the members that its types hide. `private_members.ts` checks that those exist, and
+ * `tests/durable/xstate_contract_test.ts` and `tests/oracle` what they do.
  *
  * @module
  */
@@ -10,11 +10,11 @@ import type {
   Subscription,
   toObserver,
 } from "xstate";
-import type { AnyEvent } from "./stored_machine.ts";
 import type { MachineNode } from "./machine_nodes.ts";
 
-export type { AnyEvent };
-export { isWork, stepWith } from "../xstate/logic.ts";
+export interface AnyEvent {
+  readonly type: string;
+}
 
 export interface Snapshot {
   readonly status: string;
@@ -28,18 +28,19 @@ export interface Snapshot {
 
 export interface Action {
   readonly type: string;
-  readonly info: unknown;
+  info: unknown;
   readonly params: unknown;
-  readonly exec?: (info: unknown, params: unknown) => unknown;
+  exec?: (info: unknown, params: unknown) => unknown;
 }
 
 export interface Scope {
   id: string;
   sessionId: string;
+  system: System;
   readonly self: Ref;
   defer(effect: () => void): void;
   actionExecutor(action: Action): void;
-  emit(event: unknown): void;
+  emit(event: AnyEvent): void;
 }
 
 export interface Logic {
@@ -51,45 +52,80 @@ export interface Logic {
   transition(snapshot: Snapshot, event: AnyEvent, scope: Scope): Snapshot;
 }
 
+export interface Scheduler {
+  schedule(
+    source: Ref,
+    target: Ref,
+    event: AnyEvent,
+    delayMs: number,
+    id?: string,
+  ): void;
+  cancel(source: Ref, id: string): void;
+  /** XState calls this however an actor ends, while it still has its listeners. */
+  cancelAll(source: Ref): void;
+}
+
 export interface System {
   readonly _clock: {
+    nowMs?(): number;
+    wallMs?(): number;
     setTimeout(fire: () => void, delayMs: number): unknown;
     clearTimeout(timer: unknown): void;
   };
+  scheduler: Scheduler;
   get(systemId: string): Ref | undefined;
   inspect(observer: unknown): Subscription;
   _relay(source: Ref | undefined, target: Ref, event: AnyEvent): void;
-  _register(sessionId: string, ref: Ref): void;
+  _register(sessionId: string, ref: Ref): string;
   _set(systemId: string, ref: Ref): void;
   _unregister(ref: Ref): void;
   _sendInspectionEvent(event: AnyEvent): void;
-  readonly scheduler: {
-    schedule(
-      source: Ref,
-      target: Ref,
-      event: AnyEvent,
-      delayMs: number,
-      id?: string,
-    ): void;
-    cancel(source: Ref, id: string): void;
-    cancelAll(source: Ref): void;
-  };
+  /** Not XState's: the number of `async` actions that have not settled. Only with a runner. */
+  actionsRunning?: number;
+}
+
+/** An event in a mailbox. */
+export interface Queued {
+  value: AnyEvent;
+  readonly next: Queued | null;
+  /** Not XState's: one more than that of the event before it. */
+  place?: number;
+}
+
+/** XState replaces it when its actor ends. */
+export interface Mailbox {
+  /** Whether the actor has started. */
+  readonly _active: boolean;
+  readonly _current: Queued | null;
+  readonly _last: Queued | null;
+  _process(event: AnyEvent): void;
+  start(): void;
+  /** Not XState's: the steps that have added to it since it was empty. */
+  refills?: number;
+  /** Not XState's: the most events that one of those steps has added. */
+  burst?: number;
 }
 
 export interface Ref {
   id: string;
   sessionId: string;
-  /** Itself, or the original of a copy. */
+  readonly systemId?: string;
+  /** Itself. The `self` of a `Run` has the child that stands for it. */
   readonly ref: Ref;
   readonly src: unknown;
-  readonly system: System;
-  readonly options: { readonly id?: string; readonly systemId?: string };
+  system: System;
+  readonly options: {
+    readonly id?: string;
+    readonly systemId?: string;
+    readonly input?: unknown;
+  };
   readonly _parent?: Ref;
   readonly _actorScope: Scope;
   readonly _syncSnapshot?: boolean;
   readonly _deferred: unknown[];
-  readonly mailbox: { start(): void };
+  readonly mailbox: Mailbox;
   _processingStatus: number;
+  /** Missing while the actor computes its first one. */
   _snapshot: Snapshot;
   logic: Logic;
   readonly observers: Set<Observer<Snapshot>>;
@@ -98,46 +134,17 @@ export interface Ref {
   on(type: string, listener: (event: AnyEvent) => void): Subscription;
   getSnapshot(): Snapshot;
   send(event: AnyEvent): void;
-  start(): void;
+  start(): unknown;
   stop(): void;
-  _stop(): void;
+  update(next: Snapshot, event: AnyEvent): void;
+  _error(error: unknown): void;
+  _initState(stored?: unknown): void;
+  _process(event: AnyEvent): void;
   _reportError(error: unknown): void;
+  _send(event: AnyEvent): void;
+  _stop(): void;
+  _stopProcedure(): unknown;
 }
 
 /** XState's `ProcessingStatus`, which it doesn't export. */
-export const running = 1, ended = 2;
-
-export function isRunning(ref: Ref): boolean {
-  return ref._processingStatus === running;
-}
-
-/** Unlike `getSnapshot()`, it also works while the actor is constructed. */
-export function snapshotOf(ref: Ref): Snapshot {
-  return ref._snapshot;
-}
-
-export function isMachine(logic: object): logic is AnyStateMachine {
-  return "root" in logic;
-}
-
-/** Returns the logic of a child, by its name or the position of an inline `invoke`. */
-export function logicOf(
-  machine: AnyStateMachine,
-  src: string,
-): Logic | undefined {
-  const inline = /^xstate\.invoke\.(\d+)\.(.*)/.exec(src);
-  const { idMap } = machine as unknown as { idMap: Map<string, MachineNode> };
-  const logic = inline
-    ? [idMap.get(inline[2]!)?.config.invoke].flat()[Number(inline[1])]?.src
-    : machine.implementations.actors[src];
-  return typeof logic === "object" ? logic as Logic : undefined;
-}
-
-/** Returns the name that `setup({ actors })` gives to a logic. */
-export function nameOf(
-  machine: AnyStateMachine,
-  logic: unknown,
-): string | undefined {
-  const { actors } = machine.implementations;
-  return Object.keys(actors).find((name) => actors[name] === logic);
-}
+export const notStarted = 0, running = 1, ended = 2;
