@@ -8,7 +8,7 @@
  * @module
  */
 import type { StoredLease } from "../../../ports/coordination.ts";
-import { type Query, raw, type Row, sql } from "./sql.ts";
+import { type Query, raw, type Read, sql } from "./sql.ts";
 
 /** While all texts together have fewer characters than this, a checksum isn't worth the server's time. */
 const KEPT_CHARS_MIN = 4_000;
@@ -20,13 +20,13 @@ interface KeptTexts {
 }
 
 export class LeaseReader {
-  readonly #run: (query: Query) => Promise<readonly Row[]>;
+  readonly #run: Read;
   readonly #checksumSql: string | undefined;
   #kept: KeptTexts | undefined;
 
   /** Without `checksumSql`, each read fetches all texts. */
   constructor(
-    run: (query: Query) => Promise<readonly Row[]>,
+    run: Read,
     checksumSql: string | undefined,
   ) {
     this.#run = run;
@@ -56,11 +56,8 @@ export class LeaseReader {
   /** With `kept`, the columns `checksum` and `about` are NULL unless a lease has come, gone or changed its text. */
   #queryFor(kept: KeptTexts | undefined): Query {
     if (!kept) return sql`SELECT id, renewals, about FROM durable_lease`;
-    return raw(
-      `SELECT id, renewals, nullif(checksum, ?) AS checksum, CASE WHEN checksum <> ? THEN about END AS about
-        FROM (SELECT *, ${this.#checksumSql} AS checksum FROM durable_lease) AS leases`,
-      kept.checksum,
-      kept.checksum,
-    );
+    const checksum = raw(this.#checksumSql!), known = kept.checksum;
+    return sql`SELECT id, renewals, nullif(checksum, ${known}) AS checksum, CASE WHEN checksum <> ${known} THEN about END AS about
+      FROM (SELECT *, ${checksum} AS checksum FROM durable_lease) AS leases`;
   }
 }
