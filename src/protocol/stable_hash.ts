@@ -13,3 +13,10 @@ export function hashOf(text: string): number {
   }
   return hash;
 }
+
+/** The last step of MurmurHash3, after which similar numbers differ in all bits. */
+export function mixed(hash: number): number {
+  hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b);
+  hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35);
+  return hash ^ (hash >>> 16);
+}

@@ -28,6 +28,7 @@ Deno.test("only rows that are still deleted, old and without an outbox are forgo
   };
   const log: string[] = [];
   const store = {
+    readFloor: () => Promise.resolve(0),
     findDeleted: () => Object.keys(rows).map((id) => ({ id })),
     load: (id: string) => rows[id],
     append: (batch: Append[]) =>
@@ -35,7 +36,7 @@ Deno.test("only rows that are still deleted, old and without an outbox are forgo
     forget: (all: Append[]) => log.push(`forgot ${all.map(({ id }) => id)}`),
   };
   const wanted = { type: "m", value: "", beforeUs: 5_000 };
-  await forgetDeleted(store as never, wanted, 10, () => false);
+  await forgetDeleted(store as never, [wanted], 10, () => false);
   assert.deepEqual(log, ["dated undated 10000", "forgot old"]);
 });
 

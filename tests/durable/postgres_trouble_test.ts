@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import pg from "pg";
 import { type Append, type PostgresPool, PostgresStore } from "rookery/durable";
-import { checksUnseen } from "../../src/durable/store/append_rows.ts";
+import { abilitiesOf } from "../../src/durable/store/abilities.ts";
 import { openStore } from "../../src/durable/store/open_store.ts";
 import { queryWithin } from "../../src/durable/store/postgres/postgres_cancel.ts";
 import { migrate } from "../../src/durable/store/postgres/postgres_migrate.ts";
@@ -176,7 +176,7 @@ test("a subclass with its own append is not trusted to check receipts", (url) =>
   class Own extends PostgresStore {
     override append = (batch: readonly Append[]) => super.append(batch);
   }
-  assert.equal(checksUnseen(new Own(url)), false);
+  assert.equal(abilitiesOf(new Own(url)).checksUnseen, false);
   return Promise.resolve();
 });
 

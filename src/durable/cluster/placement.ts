@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { hashOf, mixed } from "../../protocol/stable_hash.ts";
 
 /** Returns the node that should run an actor; undefined without nodes. */
 export function ownerOf(
@@ -12,22 +13,11 @@ export function ownerOf(
   if (nodes.length < 2) return nodes[0];
   let owner: string | undefined, highest = -1;
   for (const node of nodes) {
-    const weight = hash(`${node} ${id}`);
+    const weight = mixed(hashOf(`${node} ${id}`)) >>> 0;
     if (weight < highest) continue;
     if (weight === highest && node > owner!) continue;
     owner = node;
     highest = weight;
   }
   return owner;
-}
-
-/** FNV-1a, with a final mix so that similar texts differ in all bits. */
-function hash(text: string): number {
-  let hash = 0x811c9dc5;
-  for (let at = 0; at < text.length; at++) {
-    hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193);
-  }
-  hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b);
-  hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35);
-  return (hash ^ (hash >>> 16)) >>> 0;
 }

@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { hashOf } from "../stable_hash.ts";
+import { hashOf, mixed } from "../stable_hash.ts";
 
 export class Placement {
   /** Sorted, and each once. */
@@ -44,11 +44,4 @@ export function isSame(
 ): boolean {
   return one === other || one.length === other.length &&
       one.every((text, at) => text === other[at]);
-}
-
-/** The last step of MurmurHash3, after which similar numbers differ in all bits. */
-function mixed(hash: number): number {
-  hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b);
-  hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35);
-  return hash ^ (hash >>> 16);
 }
