@@ -6,7 +6,14 @@
 import { type Command, Option } from "commander";
 import { invocation } from "./invocation.ts";
 
-export const shells = ["bash", "zsh", "fish"] as const;
+const scripts = new Map<string, (all: readonly Words[]) => string>([
+  ["bash", bash],
+  // With bashcompinit, zsh runs the script for bash.
+  ["zsh", (all) => `autoload -U +X bashcompinit && bashcompinit\n${bash(all)}`],
+  ["fish", fish],
+]);
+
+export const shells: readonly string[] = [...scripts.keys()];
 
 interface Words {
   /** The command; empty for the program itself. */
@@ -24,7 +31,7 @@ export function addCompletions(program: Command): void {
       `\nExit codes: 0 success, 2 usage error.\n\nExample:\n  ${invocation()} completions bash > /etc/bash_completion.d/rookery\n`,
     )
     .action((shell: string) => {
-      const script = scriptOf(shell, wordsOf(program));
+      const script = scripts.get(shell)?.(wordsOf(program));
       if (script !== undefined) return console.log(script);
       command.error(
         `error: unknown shell ${shell}. Shells: ${shells.join(", ")}`,
@@ -54,22 +61,6 @@ function wordsOf(program: Command): readonly Words[] {
 function optionsOf(command: Command): Words["words"] {
   const options = [...command.options, new Option("--help", "print help")];
   return options.map(({ long, description }) => [long!, description] as const);
-}
-
-function scriptOf(
-  shell: string,
-  all: readonly Words[],
-): string | undefined {
-  switch (shell) {
-    case "bash":
-      return bash(all);
-    case "zsh":
-      // With bashcompinit, zsh runs the script for bash.
-      return `autoload -U +X bashcompinit && bashcompinit\n${bash(all)}`;
-    case "fish":
-      return fish(all);
-  }
-  return undefined;
 }
 
 function bash(all: readonly Words[]): string {

@@ -82,7 +82,7 @@ Deno.test("the members of a pool are counted by state", () => {
     // A member's children are folded with it.
     actor("pool/2/line"),
   ];
-  const pool = { ...actor("pool"), kind: "pool", children: 3 };
+  const pool = { ...actor("pool"), kind: "pool" as const, children: 3 };
   screen.tree({ actors: [pool, ...members], truncated: false });
   assert.deepEqual(shown(written).slice(3, 6), [
     "  pool         idle               0",
@@ -114,7 +114,14 @@ Deno.test("while the node is unreachable, the first line says so and the last tr
 });
 
 function actor(path: string): Actor {
-  return { path, state: "idle", tags: [], children: 0, restarts: 0 };
+  return {
+    path,
+    kind: "machine",
+    state: "idle",
+    tags: [],
+    children: 0,
+    restarts: 0,
+  };
 }
 
 function drawn({ hasColours = true } = {}) {

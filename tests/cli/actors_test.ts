@@ -41,6 +41,7 @@ Deno.test("control characters in a response are escaped", async () => {
     path: "a\u001b[2J",
     state: "x\ny",
     tags: [],
+    kind: "machine",
     children: 0,
     restarts: 0,
     last_crash: { at_ms: 0, reason: "\u009b2J" },

@@ -76,7 +76,7 @@ export function addClientCommand<Options extends ClientOptions>(
 }
 
 /**
- * Checks a response against its schema.
+ * Checks a response against its schema, and leaves out the fields that it lacks.
  *
  * @throws {ClientError} If another program responded, or a node of another version.
  */
@@ -85,9 +85,23 @@ export function answerOf<Schema extends v.GenericSchema>(
   answer: unknown,
 ): v.InferOutput<Schema> {
   const parsed = v.safeParse(schema, answer);
-  if (parsed.success) return parsed.output;
+  // Strict schemas expect no further field.
+  const { issues = [], output } = parsed;
+  if (issues.every(({ expected }) => expected === "never")) return output;
   throw new ClientError(
     "Unexpected response. Check --url: the server isn't a Rookery node, or it has another version",
     clientCodes.unreachable,
   );
+}
+
+/** Returns a function that makes the action of a command, from an import of the code that runs it. */
+export function lazyActions(
+  { setExitCode }: ClientSetting,
+): <Args extends readonly unknown[]>(
+  load: () => Promise<
+    (...args: Args) => number | void | Promise<number | void>
+  >,
+) => (...args: Args) => Promise<void> {
+  return (load) => async (...args) =>
+    setExitCode(await (await load())(...args) ?? 0);
 }

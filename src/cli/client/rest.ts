@@ -130,14 +130,20 @@ export class RestClient {
       throw this.#unreachable(cause);
     }
     if (response.ok) return response;
-    throw await this.#refusal(response, authorization !== undefined);
+    const refusal = await this.#refusal(response, authorization !== undefined);
+    if (refusal.status !== 404 || !path.startsWith("/inspector/")) {
+      throw refusal;
+    }
+    const advice =
+      "The node's inspector is switched off. Choose another node with --url";
+    throw new ClientError(advice, refusal.code, { status: 404 });
   }
 
   async #value(response: Response): Promise<unknown> {
+    const text = await this.#text(response);
     try {
-      return JSON.parse(await this.#text(response));
+      return JSON.parse(text);
     } catch (cause) {
-      if (cause instanceof ClientError) throw cause;
       throw this.#unexpected(cause);
     }
   }

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { inTime } from "../../ports/in_time.ts";
 import type { Clock } from "../../ports/world.ts";
 import { reasonOf } from "../../protocol/general/reason.ts";
 import { eventsOf, type StreamEvent } from "../../wire/event_stream.ts";
@@ -111,17 +112,10 @@ async function* timely(
   const reader = body.getReader();
   try {
     while (!signal.aborted) {
-      const silent = Promise.withResolvers<never>();
-      const timer = clock.setTimeout(
-        () =>
-          silent.reject(
-            new Error(`it sent nothing for ${silenceMsMax / 1_000} s`),
-          ),
-        silenceMsMax,
-      );
-      const reading = Promise.race([reader.read(), silent.promise]);
-      const read = await unlessAborted(reading, signal)
-        .finally(() => clock.clearTimeout(timer));
+      const reading = unlessAborted(reader.read(), signal);
+      const read = await inTime(clock, silenceMsMax, reading, () => {
+        throw new Error(`it sent nothing for ${silenceMsMax / 1_000} s`);
+      });
       if (!read || read.done) return;
       yield read.value;
     }

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import * as v from "valibot";
+import { actorReply } from "../../http/bodies/schemas.ts";
 import { printable } from "../../protocol/general/reason.ts";
 import {
   addClientCommand,
@@ -13,8 +13,6 @@ import {
 import { jsonArgument } from "../json_input.ts";
 import { printJson } from "../options/json.ts";
 import { shellWord } from "../shell_word.ts";
-
-const replyAnswer = v.object({ reply: v.unknown(), term: v.string() });
 
 export function addCall(setting: ClientSetting): void {
   addClientCommand(setting, {
@@ -34,7 +32,7 @@ export function addCall(setting: ClientSetting): void {
       const request = await jsonArgument(String(argument), "the request");
       const path = `/v1/actors/${encodeURIComponent(String(actor))}/call`;
       const answer = await client.post(path, request);
-      const { reply, term } = answerOf(replyAnswer, answer);
+      const { reply, term } = answerOf(actorReply, answer);
       if (json) printJson(reply);
       else console.log(printable(term));
     },

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import * as v from "valibot";
+import * as schemas from "../../http/bodies/schemas.ts";
 import {
   addClientCommand,
   answerOf,
@@ -12,27 +12,6 @@ import {
 import { printJson } from "../options/json.ts";
 import { tableLines } from "../table.ts";
 
-const overlaysAnswer = v.object({
-  overlays: v.array(v.object({
-    name: v.string(),
-    kind: v.string(),
-    member_name: v.string(),
-    port: v.number(),
-    members: v.number(),
-    subscriptions: v.number(),
-  })),
-});
-
-const membersAnswer = v.object({
-  membership: v.array(v.object({
-    name: v.string(),
-    state: v.string(),
-    ip: v.string(),
-    port: v.number(),
-    heartbeat: v.pipe(v.number(), v.maxValue(8.64e12), v.minValue(-8.64e12)),
-  })),
-});
-
 export function addOverlayCommands(setting: ClientSetting): void {
   addClientCommand(setting, {
     name: "overlays",
@@ -40,7 +19,7 @@ export function addOverlayCommands(setting: ClientSetting): void {
     example: "overlays",
     async action(client, _args, { json }) {
       const answer = await client.get("/v1/overlays");
-      const { overlays } = answerOf(overlaysAnswer, answer);
+      const { overlays } = answerOf(schemas.overlays, answer);
       if (json) return printJson(overlays);
       const columns = [
         ...["name", "kind", "own name", "port", "members", "subscriptions"],
@@ -61,12 +40,13 @@ export function addOverlayCommands(setting: ClientSetting): void {
       const path = `/v1/overlays/${
         encodeURIComponent(String(overlay))
       }/members`;
-      const { membership } = answerOf(membersAnswer, await client.get(path));
+      const answer = await client.get(path);
+      const { membership } = answerOf(schemas.membership, answer);
       if (json) return printJson(membership);
       const rows = membership.map(({ name, state, ip, port, heartbeat }) => [
         ...[name, state, ip, port],
         // gossiperl's timestamps are in whole seconds.
-        new Date(heartbeat * 1_000).toISOString().replace(".000Z", "Z"),
+        new Date(heartbeat * 1_000).toJSON()?.replace(".000Z", "Z"),
       ]);
       const columns = ["name", "state", "address", "port", "last seen"];
       for (const line of tableLines(columns, rows)) console.log(line);

@@ -12,10 +12,9 @@ import {
   typesIn,
 } from "../../durable/operate/stored_check.ts";
 import { printable, reasonOf } from "../../protocol/general/reason.ts";
-import type { StoreOptions } from "../options/durable.ts";
 import { printJson } from "../options/json.ts";
 import { UsageError } from "../options/secret.ts";
-import { storeCodes, useStore } from "./store.ts";
+import { storeCodes, type StoreOptions, useStore } from "./store.ts";
 
 export async function check(
   file: string,

@@ -5,10 +5,21 @@
  */
 import { CopyRefused, copyStore } from "../../durable/store/copy/copy_store.ts";
 import { realClock } from "../../ports/clock.ts";
-import type { CopyOptions } from "../options/durable.ts";
 import { printJson } from "../options/json.ts";
 import { tableLines } from "../table.ts";
-import { placeIn, printError, printWarning, storeCodes } from "./store.ts";
+import {
+  placeIn,
+  printError,
+  printWarning,
+  storeCodes,
+  type StoreOptions,
+} from "./store.ts";
+
+export interface CopyOptions extends Omit<StoreOptions, "store"> {
+  readonly from: string;
+  readonly to: string;
+  readonly toSchema?: string;
+}
 
 /** Least time between two lines of progress, in ms. */
 const PROGRESS_MS = 2_000;

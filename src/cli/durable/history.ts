@@ -7,14 +7,23 @@ import { payloadAdvice } from "../../durable/format/record.ts";
 import { parkedReason } from "../../durable/operate/retry.ts";
 import { withoutUrlSecrets } from "../../protocol/general/password.ts";
 import { printable } from "../../protocol/general/reason.ts";
-import type { HistoryOptions } from "../options/durable.ts";
 import { printJson } from "../options/json.ts";
 import { tableLines } from "../table.ts";
 import { idOf } from "./names.ts";
-import { printError, storeCodes, useStore } from "./store.ts";
+import {
+  printError,
+  storeCodes,
+  type StoreOptions,
+  useStore,
+} from "./store.ts";
 import { printLines } from "./text.ts";
 import { loadWhole } from "../../durable/store/backlog_reads.ts";
 import { waitingOf } from "../../durable/operate/waiting.ts";
+
+export interface HistoryOptions extends StoreOptions {
+  readonly before?: number;
+  readonly limit?: number;
+}
 
 const limitDefault = 20;
 

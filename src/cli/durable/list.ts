@@ -16,17 +16,25 @@ import type {
   StoredStatus,
 } from "../../ports/store.ts";
 import { storedTypes } from "../../durable/operate/stored_check.ts";
-import type { ListOptions, StoreOptions } from "../options/durable.ts";
 import { printJson } from "../options/json.ts";
 import { UsageError } from "../options/secret.ts";
 import { shellWord } from "../shell_word.ts";
 import { tableLines } from "../table.ts";
 import { keyPrefixOf } from "./names.ts";
-import { storeCodes, useStore } from "./store.ts";
+import { storeCodes, type StoreOptions, useStore } from "./store.ts";
 import { printLines, timeText } from "./text.ts";
 import type { Waiting } from "../../api/durable_waiting.ts";
 import { waitingOf } from "../../durable/operate/waiting.ts";
 import { waitingJson } from "../../http/bodies/waiting_json.ts";
+
+export interface ListOptions extends StoreOptions {
+  readonly state?: string;
+  readonly status?: string;
+  readonly key?: string;
+  readonly order?: string;
+  readonly after?: string;
+  readonly limit?: number;
+}
 
 const statuses: readonly string[] = ["active", "done", "parked"];
 

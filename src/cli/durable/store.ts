@@ -14,10 +14,15 @@ import type { DurableStore } from "../../ports/store.ts";
 import { isPermitted } from "../../ports/permissions.ts";
 import { withoutPassword } from "../../protocol/general/password.ts";
 import { printable } from "../../protocol/general/reason.ts";
-import type { StoreOptions } from "../options/durable.ts";
 import { printJson } from "../options/json.ts";
 import { readText, UsageError } from "../options/secret.ts";
 import { shellWord } from "../shell_word.ts";
+
+export interface StoreOptions {
+  readonly store: string;
+  readonly schema?: string;
+  readonly json?: boolean;
+}
 
 export const storeCodes = { ok: 0, failed: 1, unavailable: 3 } as const;
 

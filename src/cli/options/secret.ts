@@ -93,14 +93,6 @@ export function readFile(
   what: string,
   bytesMax: number = textBytesMax,
 ): string {
-  return decoded(readFileBytes(path, what, bytesMax), `${what} from ${path}`);
-}
-
-function readFileBytes(
-  path: string,
-  what: string,
-  bytesMax: number,
-): Uint8Array {
   // Without the permission, reading would open a prompt.
   if (!isPermitted({ name: "read", path })) {
     throw new UsageError(
@@ -109,16 +101,17 @@ function readFileBytes(
       }`,
     );
   }
+  let bytes: Uint8Array;
   try {
-    const bytes = firstBytes(path, bytesMax + 1);
+    bytes = firstBytes(path, bytesMax + 1);
     if (bytes.length > bytesMax) {
       throw new Error(`it has more than ${bytesMax} bytes`);
     }
-    return bytes;
   } catch (cause) {
     const { message } = cause as Error;
     throw new UsageError(`Cannot read ${what} from ${path}: ${message}`);
   }
+  return decoded(bytes, `${what} from ${path}`);
 }
 
 /** Unlike a check of the size, this also limits pipes and devices. */

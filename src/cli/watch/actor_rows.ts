@@ -3,24 +3,12 @@
  *
  * @module
  */
-import * as v from "valibot";
+import type * as v from "valibot";
+import { actors as actorsAnswer } from "../../http/bodies/schemas.ts";
 import { reasonOf } from "../../protocol/general/reason.ts";
 import { answerOf } from "../client/command.ts";
 import type { RestClient } from "../client/rest.ts";
 import type { Cell } from "../table.ts";
-
-const actorsAnswer = v.object({
-  actors: v.array(v.object({
-    path: v.string(),
-    kind: v.optional(v.string()),
-    state: v.string(),
-    tags: v.array(v.string()),
-    children: v.number(),
-    restarts: v.number(),
-    last_crash: v.optional(v.object({ at_ms: v.number(), reason: v.string() })),
-  })),
-  truncated: v.boolean(),
-});
 
 /** A node's actors, parents before their children; `truncated` if there are more than {@linkcode actorsMax}. */
 export type Actors = v.InferOutput<typeof actorsAnswer>;
@@ -67,7 +55,8 @@ export function treeRows(
   actors: readonly Actor[],
   { folds = false }: { readonly folds?: boolean } = {},
 ): readonly ActorRow[] {
-  const children = childrenByPath(actors);
+  const paths = new Set(actors.map(({ path }) => path));
+  const children = Map.groupBy(actors, ({ path }) => parentOf(path, paths));
   const rows: ActorRow[] = [];
   // Not recursive: another server may send a tree of any depth.
   const stack = (children.get(undefined) ?? [])
@@ -90,20 +79,6 @@ export function treeRows(
     stack.push(...next.reverse());
   }
   return rows;
-}
-
-function childrenByPath(
-  actors: readonly Actor[],
-): ReadonlyMap<string | undefined, readonly Actor[]> {
-  const children = new Map<string | undefined, Actor[]>();
-  const paths = new Set(actors.map(({ path }) => path));
-  for (const actor of actors) {
-    const parent = parentOf(actor.path, paths);
-    const siblings = children.get(parent) ?? [];
-    siblings.push(actor);
-    children.set(parent, siblings);
-  }
-  return children;
 }
 
 function rowOf(actor: Actor, name: string, depth: number): ActorRow {

@@ -7,7 +7,6 @@ import type { Clock } from "../../ports/world.ts";
 import {
   type Actor,
   actorColumns,
-  type Actors,
   treeRows,
   truncatedText,
 } from "./actor_rows.ts";
@@ -29,91 +28,60 @@ interface DisplayOptions {
 export function displayFor(
   { json, origin, clock }: DisplayOptions,
 ): ActorsDisplay {
-  if (json) return new ActorsChanges(clock);
+  if (json) return printed(changePrinter(clock));
   const terminal = outputTerminal();
   return terminal
     ? new ActorsScreen({ terminal, origin, clock })
-    : new ActorsTrees(clock);
+    : printed(treePrinter(clock));
+}
+
+/** Says once that the node is unreachable, until it responds again. */
+function printed(print: ActorsDisplay["tree"]): ActorsDisplay {
+  let isLost = false;
+  return {
+    tree(actors): void {
+      isLost = false;
+      print(actors);
+    },
+    waiting(why): void {
+      if (!isLost) console.error(`Waiting: ${why}`);
+      isLost = true;
+    },
+    [Symbol.dispose](): void {},
+  };
 }
 
 /** Prints the time and the tree whenever it changes. */
-class ActorsTrees implements ActorsDisplay {
-  readonly #clock: Clock;
-  #shown = "";
-  readonly #lost = new LostLine();
-
-  constructor(clock: Clock) {
-    this.#clock = clock;
-  }
-
-  tree({ actors, truncated }: Actors): void {
-    this.#lost.found();
+function treePrinter(clock: Clock): ActorsDisplay["tree"] {
+  let shown = "";
+  return ({ actors, truncated }) => {
     const rows = treeRows(actors, { folds: true }).map(({ cells }) => cells);
     const text = tableLines(actorColumns, rows).join("\n");
-    if (text === this.#shown) return;
-    void printLine(`${this.#shown === "" ? "" : "\n"}${timeOf(this.#clock)}`);
+    if (text === shown) return;
+    void printLine(`${shown === "" ? "" : "\n"}${timeOf(clock)}`);
     void printLine(text);
     if (truncated) console.error(truncatedText);
-    this.#shown = text;
-  }
-
-  waiting(why: string): void {
-    this.#lost.print(why);
-  }
-
-  [Symbol.dispose](): void {}
+    shown = text;
+  };
 }
 
 /** Prints a JSON object for each actor that is new, changed or gone. */
-class ActorsChanges implements ActorsDisplay {
-  readonly #clock: Clock;
-  #known = new Map<string, string>();
-  readonly #lost = new LostLine();
-
-  constructor(clock: Clock) {
-    this.#clock = clock;
-  }
-
-  tree({ actors }: Actors): void {
-    this.#lost.found();
-    const at = new Date(this.#clock.wallMs()).toISOString();
-    const known = new Map<string, string>();
+function changePrinter(clock: Clock): ActorsDisplay["tree"] {
+  let before = new Map<string, string>();
+  return ({ actors }) => {
+    const at = new Date(clock.wallMs()).toISOString();
+    const print = (change: string, actor: Pick<Actor, "path">): void =>
+      void printLine(printable(JSON.stringify({ at, change, ...actor })));
+    const now = new Map(actors.map((it) => [it.path, JSON.stringify(it)]));
     for (const actor of actors) {
-      const { path } = actor;
-      const text = JSON.stringify(actor);
-      const before = this.#known.get(path);
-      known.set(path, text);
-      if (before === undefined) this.#print(at, "new", actor);
-      else if (before !== text) this.#print(at, "changed", actor);
-      this.#known.delete(path);
+      const text = before.get(actor.path);
+      if (text !== now.get(actor.path)) print(text ? "changed" : "new", actor);
     }
-    for (const path of this.#known.keys()) this.#print(at, "gone", { path });
-    this.#known = known;
-  }
-
-  waiting(why: string): void {
-    this.#lost.print(why);
-  }
-
-  #print(at: string, change: string, actor: Pick<Actor, "path">): void {
-    void printLine(printable(JSON.stringify({ at, change, ...actor })));
-  }
-
-  [Symbol.dispose](): void {}
-}
-
-/** Prints once that the node is unreachable, until it responds again. */
-class LostLine {
-  #isLost = false;
-
-  print(why: string): void {
-    if (!this.#isLost) console.error(`Waiting: ${why}`);
-    this.#isLost = true;
-  }
-
-  found(): void {
-    this.#isLost = false;
-  }
+    for (const path of before.keys()) {
+      if (!now.has(path)) print("gone", { path });
+    }
+    before = now;
+  };
 }
 
 /** `12:34:56`, in UTC. */
