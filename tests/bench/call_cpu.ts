@@ -1,9 +1,10 @@
 /**
- * Compares the processor time of a remote call, in both processes together, between checkouts:
+ * Compares the CPU time of a remote call or send, in both processes together, between checkouts:
  *
  *     deno run -A tests/bench/call_cpu.ts . ../other-checkout
  *
- * Each checkout runs with its default settings and only a cookie. Rounds alternate, and the results are medians.
+ * Each checkout runs with its default settings and only a cookie. Rounds alternate. The results are the medians of the
+ * times, and of each round's ratio to the last checkout. `LOAD=sends` selects the loads whose names contain that word.
  *
  * @module
  */
@@ -16,17 +17,34 @@ import type { Reply } from "../../mod.ts";
 import { freePort } from "../support/free_port.ts";
 import { RunningProcess } from "../support/netns_process.ts";
 
-const loads = [
-  { name: "64 callers, 50 bytes", callers: 64, bytes: 50, calls: 200_000 },
-  {
-    name: "4 callers, 100 kB each way",
-    callers: 4,
-    bytes: 100_000,
-    calls: 4_000,
-  },
-] as const;
+interface Load {
+  readonly name: string;
+  readonly callers: number;
+  readonly bytes: number;
+  readonly events: number;
+  /** How many events a caller sends before each call. */
+  readonly sends?: number;
+}
 
-const rounds = 7;
+interface Sample {
+  readonly us: number;
+  readonly callerUs: number;
+}
+
+const loads: readonly Load[] = [
+  { name: "64 callers, 50 bytes", callers: 64, bytes: 50, events: 64_000 },
+  { name: "4 callers, 100 kB", callers: 4, bytes: 100_000, events: 600 },
+  { name: "1 caller, 50 bytes", callers: 1, bytes: 50, events: 4_000 },
+  {
+    name: "sends of 50 bytes",
+    callers: 1,
+    bytes: 50,
+    events: 100_000,
+    sends: 999,
+  },
+];
+
+const warmUps = 4, rounds = 15;
 
 if (process.argv[2] === "--node") await runNode(process.argv.slice(3));
 else await compare(process.argv.slice(2).map((path) => resolve(path)));
@@ -60,23 +78,31 @@ async function compare(checkouts: readonly string[]): Promise<void> {
     await node.writeLine(load);
     return Number(await node.waitFor(/^\d+$/));
   };
-  for (const { name, calls } of loads) {
-    const samples = checkouts.map((): number[] => []);
-    // The first round warms up.
-    for (let round = 0; round <= rounds; round++) {
+  for (const { name, events } of loads) {
+    if (!name.includes(process.env.LOAD ?? "")) continue;
+    const samples = checkouts.map((): Sample[] => []);
+    for (let round = -warmUps; round < rounds; round++) {
       for (const [at, [host, caller]] of pairs.entries()) {
-        const us = await spentUs(caller, name) + await spentUs(host, "");
-        if (round > 0) samples[at]!.push(us / calls);
+        const callerUs = await spentUs(caller, name) / events;
+        const us = callerUs + await spentUs(host, "") / events;
+        if (round >= 0) samples[at]!.push({ us, callerUs });
       }
     }
-    const medians = samples.map((it) => it.sort((a, b) => a - b)[rounds >> 1]!);
-    for (const [at, us] of medians.entries()) {
-      const ratio = (us / medians.at(-1)!).toFixed(2);
+    for (const [at, own] of samples.entries()) {
+      const us = median(own.map(({ us }) => us));
+      const callerUs = median(own.map(({ callerUs }) => callerUs));
+      const ratio = median(own.map(({ us }, n) => us / samples.at(-1)![n]!.us));
       console.log(
-        `${name}: ${us.toFixed(1)} µs (${ratio}) in ${checkouts[at]}`,
+        `${name}: ${us} µs (${ratio}), ${callerUs} µs of it in the caller, in ${
+          checkouts[at]
+        }`,
       );
     }
   }
+}
+
+function median(values: readonly number[]): string {
+  return values.toSorted((a, b) => a - b)[values.length >> 1]!.toFixed(2);
 }
 
 /** For each line of input, runs the load with that name, if any, and prints the processor time since the line before. */
@@ -86,9 +112,11 @@ async function runNode(
   const { startNode }: typeof import("../../mod.ts") = await import(
     pathToFileURL(`${checkout}/mod.ts`).href
   );
-  type Echo = { type: "echo"; text: string; reply: Reply<string> };
+  type Echo =
+    | { type: "echo"; text: string; reply: Reply<string> }
+    | { type: "note"; text: string };
   const echo = fromCallback<Echo>(({ receive }) =>
-    receive(({ text, reply }) => reply(text))
+    receive((event) => event.type === "echo" && event.reply(event.text))
   );
   await using node = await startNode<
     { host: typeof echo; caller: typeof echo }
@@ -108,8 +136,10 @@ async function runNode(
     const load = loads.find((it) => it.name === line);
     if (load) {
       const host = node.actor("host"), text = "x".repeat(load.bytes);
-      await Promise.all(Array.from({ length: load.callers }, async () => {
-        for (let n = 0; n < load.calls / load.callers; n++) {
+      const { callers, events, sends = 0 } = load;
+      await Promise.all(Array.from({ length: callers }, async () => {
+        for (let n = 0; n < events / callers; n += sends + 1) {
+          for (let k = 0; k < sends; k++) host.send({ type: "note", text });
           if (await host.ask({ type: "echo", text }) === text) continue;
           throw new Error("A call got a wrong answer");
         }
