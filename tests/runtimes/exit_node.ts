@@ -1,21 +1,26 @@
 /**
  * A node that counts events, or a script that sends it some and exits without `stop()`. Arguments: the EPMD port, its
- * name, `tls` or `plain`, and for a script the sizes of its events. For `tick` in place of a size, it awaits a tick.
+ * name, `tls` or `plain`, and for a script its steps. A step is a key of `actions`, the size of an event, or a number of
+ * events and their size, as in `3000x50`.
  *
  * @module
  */
 import process from "node:process";
+import { setImmediate } from "node:timers";
 import { createMachine } from "xstate";
 import { type NodeEvent, startNode } from "../../mod.ts";
 
 const [epmdPort, name = "", transport, ...steps] = process.argv.slice(2);
+let count = 0;
 const counter = createMachine({
-  types: {} as { events: { type: "add"; from: string; text: string } },
-  on: { add: { actions: ({ event }) => console.log(event.from) } },
+  types: {} as { events: { type: "add"; text: string } },
+  on: { add: { actions: () => count++ } },
 });
 const isHost = steps.length === 0;
 const printDown = (event: NodeEvent): void => {
-  if (event.type === "node_down") console.log(`${event.node} is down`);
+  if (event.type !== "node_down") return;
+  console.log(`${event.node} has sent ${count}`);
+  count = 0;
 };
 const node = await startNode<Record<string, typeof counter>>(
   {
@@ -24,7 +29,7 @@ const node = await startNode<Record<string, typeof counter>>(
     distribution: {
       cookie: "biscuit",
       epmd_port: Number(epmdPort),
-      tls: transport === "tls",
+      ...transport === "plain" && { tls: false },
     },
   },
   undefined,
@@ -37,11 +42,26 @@ if (isHost) {
   await node.connect(`${transport}@127.0.0.1`);
   const actor = node.actor("counter");
   await actor.snapshot();
-  // Until the event loop has confirmed the writes so far.
-  await new Promise((done) => setTimeout(done, 100));
+  const actions: Record<string, () => unknown> = {
+    microtask: () => {},
+    tick: () => new Promise((done) => process.nextTick(done)),
+    immediate: () => new Promise((done) => setImmediate(done)),
+    timer: () => new Promise((done) => setTimeout(done, 0)),
+    throw: () =>
+      new Promise(() =>
+        process.nextTick(() => {
+          throw new Error("crash");
+        })
+      ),
+    reject: () => Promise.reject(new Error("crash")),
+  };
   for (const step of steps) {
-    if (step === "tick") await new Promise((done) => process.nextTick(done));
-    else actor.send({ type: "add", from: name, text: "x".repeat(+step) });
+    if (step in actions) await actions[step]!();
+    else {
+      const [size, times = 1] = step.split("x").map(Number).reverse();
+      const event = { type: "add", text: "x".repeat(size!) } as const;
+      for (let n = 0; n < times; n++) actor.send(event);
+    }
   }
   process.exit();
 }

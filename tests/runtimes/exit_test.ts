@@ -1,5 +1,5 @@
 /**
- * An event that a script sends just before it exits either arrives, or the script warns of its loss.
+ * Events that a script sends just before it exits arrive. If the system has no room for them, the script warns of their loss.
  *
  * @module
  */
@@ -12,15 +12,20 @@ import { bundle } from "./bundle.ts";
 
 const program = "exit_node";
 
-/** The arguments of a script, and whether all its events must arrive. */
+const tooLarge = "12x1000000";
+
+/** The steps of each script. Bun doesn't end after `throw`, while the script awaits a promise. */
 const scripts = [
-  [["10"], true],
-  [["10", "tick", "10", "tick", "10", "tick", "10"], false],
-  [["100000"], false],
-] as const;
+  "10 tick 10 tick 10 microtask 10",
+  "10 immediate 10 timer 10 immediate 10",
+  "100000 tick 500x10",
+  "10 tick 100000 tick 10 reject",
+  "10 tick 100000 tick 10 throw",
+  tooLarge,
+];
 
 Deno.test({
-  name: "an exit loses no event in silence",
+  name: "events that are sent just before an exit arrive, or the script warns",
   ignore: needs("node22", "bun"),
 }, async (t) => {
   await using bundles = await bundle([`tests/runtimes/${program}.ts`]);
@@ -38,21 +43,27 @@ Deno.test({
     await host.waitFor(/^ready$/);
     for (const runtime of ["deno", "node22", "bun"]) {
       await t.step(`${runtime}, ${transport}`, async () => {
-        for (const [at, [steps, mustArrive]] of scripts.entries()) {
-          const name = `${runtime}${at}`;
+        for (const [at, script] of scripts.entries()) {
+          if (runtime === "bun" && script.endsWith("throw")) continue;
+          // Plain text is written at once, however the script ends.
+          if (transport === "plain" && at > 0 && script !== tooLarge) continue;
+          const name = `${runtime}${at}`, steps = script.split(" ");
           const [command, ...args] = commandOf(runtime);
           const { code, stderr } = await new Deno.Command(command!, {
             args: [...args, epmdPort, name, transport, ...steps],
           }).output();
-          const warning = new TextDecoder().decode(stderr);
-          assert.equal(code, 0, warning);
-          await host.waitFor((line) => line === `${name}@127.0.0.1 is down`);
-          const arrived = host.lines.filter((line) => line === name).length;
-          const sent = steps.filter((step) => step !== "tick").length;
-          if (mustArrive) assert.deepEqual([arrived, warning], [sent, ""]);
-          else if (arrived < sent) {
-            assert.match(warning, /@127\.0\.0\.1 .* node\.stop\(\)/, name);
-          }
+          const errors = new TextDecoder().decode(stderr);
+          assert.equal(code, /reject|throw/.test(script) ? 1 : 0, errors);
+          const line = await host.waitFor((it) => it.startsWith(`${name}@`));
+          const hasWarned = /@127\.0\.0\.1 .* node\.stop\(\)/.test(errors);
+          assert.equal(hasWarned, script === tooLarge, `${script}: ${errors}`);
+          if (hasWarned) continue;
+          const sent = steps.filter((step) => /^\d/.test(step))
+            .reduce(
+              (sum, it) => sum + (it.includes("x") ? parseInt(it) : 1),
+              0,
+            );
+          assert.equal(line, `${name}@127.0.0.1 has sent ${sent}`, script);
         }
       });
     }

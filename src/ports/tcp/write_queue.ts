@@ -49,6 +49,12 @@ export class WriteQueue {
     return portion;
   }
 
+  takeAll(): Uint8Array {
+    const portions: Uint8Array[] = [];
+    while (this.#bytes > 0) portions.push(this.take(true)!);
+    return concat(...portions);
+  }
+
   clear(): void {
     this.#chunks = [];
     this.#head = 0;
