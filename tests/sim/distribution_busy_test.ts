@@ -21,7 +21,7 @@ async function workerAnd(
   const sim = simulation({ seed });
   const slow = slowHost(sim, "10.0.0.1");
   const handled: unknown[] = [];
-  const downs: string[] = [];
+  const downs: string[] = [], dropped: number[] = [];
   const nodes = await sim.settle(Promise.all(
     [own, ...callers].map((settings, index) => {
       const address = `10.0.0.${index + 1}`;
@@ -33,6 +33,7 @@ async function workerAnd(
         },
         index === 0 ? slow.world : sim.host(address),
         (event) => {
+          if (event.type === "message_dropped") dropped.push(event.count ?? 1);
           if (event.type !== "node_down") return;
           downs.push(`n${index} lost ${event.node} after ${handled.length}`);
         },
@@ -58,6 +59,7 @@ async function workerAnd(
     others,
     handled,
     downs,
+    dropped,
     async [Symbol.asyncDispose]() {
       await sim.settle(Promise.all(nodes.map((node) => node.stop())));
       sim.advance(5_000);
@@ -86,6 +88,22 @@ for (const [events, ms] of [[800, 10], [40, 1_000]] as const) {
     },
     { count: 4 },
   );
+}
+
+// A confirmation would reset the connection of a script that has exited, and lose the rest of its burst.
+for (const [afterMs, isConfirmed] of [[700, false], [1_500, true]] as const) {
+  Deno.test(`a node that works off a burst has ${isConfirmed ? "" : "not "}confirmed its start after ${afterMs} ms`, async () => {
+    await using pair = await workerAnd(1, [{}]);
+    const { sim, busy, others: [sender], dropped } = pair;
+    for (const id of count(200)) {
+      sender.actor("worker").send({ type: "work", ms: 10, id });
+    }
+    await sim.advanceAsync(afterMs);
+    await sim.settle(sender.disconnect(busy.name));
+    await sim.advanceAsync(2_000);
+    const unconfirmed = dropped.reduce((sum, each) => sum + each);
+    assert.equal(unconfirmed < 200, isConfirmed);
+  });
 }
 
 Deno.test("connections share the limit of a turn, and none waits for the backlog of another", async () => {

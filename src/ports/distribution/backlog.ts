@@ -29,6 +29,7 @@ export class Backlog implements Disposable {
   readonly #parts: BacklogParts;
   readonly #chunks: Uint8Array[] = [];
   #bytes = 0;
+  #caughtUpAtMs = -Infinity;
   /** Reports the end of the connection, once everything before it is handled. */
   #end: (() => void) | undefined;
 
@@ -57,6 +58,10 @@ export class Backlog implements Disposable {
     return !traffic.isBehind;
   }
 
+  wasBehind(sinceMs: number): boolean {
+    return this.#parts.traffic.isBehind || this.#caughtUpAtMs >= sinceMs;
+  }
+
   /** Calls `end` after the messages that were received. */
   close(end: () => void): void {
     if (this.#parts.traffic.isBehind) this.#end = end;
@@ -82,7 +87,7 @@ export class Backlog implements Disposable {
     if (!this.work()) return;
     if (this.#end) return this.#end();
     // The peer may not have been heard meanwhile.
-    traffic.receivedAtMs = clock.nowMs();
+    traffic.receivedAtMs = this.#caughtUpAtMs = clock.nowMs();
     socket?.resume();
   };
 }
