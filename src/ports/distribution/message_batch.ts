@@ -6,29 +6,32 @@
 import { encodeActorMessages } from "../../wire/distribution/mod.ts";
 
 /**
- * A frame is sent when it has this many characters, or else at the end of the turn. If all frames were sent at the end,
- * both nodes would keep waiting for each other.
+ * Without TLS, a frame is sent when it has this many characters, or else at the end of the turn. If all frames were sent at
+ * the end, both nodes would keep waiting for each other.
  */
-const FRAME_CHARS = 1_024;
+const EARLY_CHARS = 1_024;
 
-/** With a shorter message, a frame stays below the lowest `frame_bytes_max`. */
-const ALONE_CHARS = 16_384;
+/** Limit for a frame, and for a message that shares one. Both together stay below the lowest `frame_bytes_max`. */
+const FRAME_CHARS = 8_192;
 
 export class MessageBatch {
   readonly #write: (frame: Uint8Array) => void;
+  readonly #charsMax: number;
   #messages = "";
   #isFlushDue = false;
 
-  constructor(write: (frame: Uint8Array) => void) {
+  /** With TLS, nothing leaves before the turn ends, so small frames would only cost time. */
+  constructor(write: (frame: Uint8Array) => void, isTls: boolean) {
+    this.#charsMax = isTls ? FRAME_CHARS : EARLY_CHARS;
     this.#write = write;
   }
 
   /** Sends a message, which is JSON. */
   post(message: string): void {
     // Other messages must not push a large one over the receiver's limit.
-    if (message.length >= ALONE_CHARS) this.flush();
+    if (message.length >= FRAME_CHARS) this.flush();
     this.#messages += this.#messages === "" ? message : `,${message}`;
-    if (this.#messages.length >= FRAME_CHARS) return this.flush();
+    if (this.#messages.length >= this.#charsMax) return this.flush();
     if (this.#isFlushDue) return;
     this.#isFlushDue = true;
     queueMicrotask(() => {

@@ -4,9 +4,8 @@
  * @module
  */
 import { utf8Of } from "../pool.ts";
+import { utf8Text } from "../text.ts";
 import { FrameTag } from "./form.ts";
-
-const decoder = new TextDecoder("utf-8", { fatal: true });
 
 /** Space for the length, and the tag. */
 const HEAD = `\0\0\0\0${String.fromCharCode(FrameTag.ACTOR_MESSAGES)}`;
@@ -28,11 +27,7 @@ export function isActorMessages(frame: Uint8Array): boolean {
 
 /** Returns the JSON array in a frame; undefined if it is not UTF-8. */
 export function decodeActorMessages(frame: Uint8Array): string | undefined {
-  try {
-    return decoder.decode(frame.subarray(1));
-  } catch {
-    return undefined;
-  }
+  return utf8Text(frame, 1);
 }
 
 /**

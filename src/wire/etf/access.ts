@@ -3,21 +3,15 @@
  *
  * @module
  */
+import { utf8Text } from "../text.ts";
 import { Atom, atomName } from "./atom.ts";
 import { termKey } from "./identity.ts";
 import { toTerm } from "./shorthand.ts";
 import type { Encodable, Term } from "./term.ts";
 
-const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
-
 /** Decodes an Erlang binary as a string. Returns undefined if `term` isn't a binary, or isn't valid UTF-8. */
 export function text(term: unknown): string | undefined {
-  if (!(term instanceof Uint8Array)) return undefined;
-  try {
-    return utf8.decode(term);
-  } catch {
-    return undefined;
-  }
+  return term instanceof Uint8Array ? utf8Text(term) : undefined;
 }
 
 /**

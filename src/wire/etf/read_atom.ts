@@ -4,7 +4,7 @@
  * @module
  */
 import type { ByteReader } from "../reader.ts";
-import { asciiText } from "../text.ts";
+import { asciiText, utf8Text } from "../text.ts";
 import { ATOM_CHARS_MAX } from "./atom.ts";
 import type { EtfErrorCode } from "./limits.ts";
 import { Tag } from "./tags.ts";
@@ -13,7 +13,6 @@ type Reader = ByteReader<EtfErrorCode>;
 
 // UTF-8 takes up to four bytes per character.
 const ATOM_BYTES_MAX = 4 * ATOM_CHARS_MAX;
-const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /** Reads the name of an atom in a place where no other term is allowed, such as the node of a pid. */
 export function readAtom(reader: Reader): string {
@@ -53,12 +52,8 @@ function readUtf8(reader: Reader, bytes: number): string {
     if (ascii.length > ATOM_CHARS_MAX) reader.fail("bad_atom", at);
     return ascii;
   }
-  try {
-    const text = utf8.decode(name);
-    if (charsIn(name) <= ATOM_CHARS_MAX) return text;
-  } catch {
-    // Not UTF-8: refused below.
-  }
+  const text = utf8Text(name);
+  if (text !== undefined && charsIn(name) <= ATOM_CHARS_MAX) return text;
   reader.fail("bad_atom", at);
   return "";
 }
