@@ -10,7 +10,7 @@ import {
   partsOf,
 } from "../durable/format/message.ts";
 import type { KeyedRouter } from "../keyed/router.ts";
-import { notDurable, type Route } from "../keyed/routes.ts";
+import { notDurable } from "../keyed/routes.ts";
 import type { Clock } from "../ports/world.ts";
 import { traced } from "../processes/typed/actor_handle.ts";
 import { hostError } from "../api/host_error.ts";
@@ -133,24 +133,16 @@ function deliverBy(
   delivery: Delivery,
   { sender, router }: DeliveryParts,
 ): () => void {
-  return way === "durable"
-    ? sender.send(delivery)
-    : deliverToKeyed(way, delivery, router);
-}
-
-function deliverToKeyed(
-  route: Route,
-  { from, to, message, done }: Delivery,
-  router: DeliveryParts["router"],
-): () => void {
+  if (way === "durable") return sender.send(delivery);
+  const { from, to, message, done } = delivery;
   if (message.control) {
-    const error = notDurable(message.control, route);
+    const error = notDurable(message.control, way);
     queueMicrotask(() => done(failureOf(error)));
     return () => {};
   }
   const label = labelOf(Kind.SEND_ONCE, `${message.n} ${from}`);
   let isCancelled = false;
-  const cancel = router.request(route, to, label, {
+  const cancel = router.request(way, to, label, {
     subject: Subject.EVENT,
     content: textOf(message),
     deadlineMs: Infinity,

@@ -21,7 +21,7 @@ import type {
 import { stepsMachine } from "../../../src/statecharts/steps_machine.ts";
 import { Shop } from "../../durable/steps_shop.ts";
 import { bank, openShop } from "../../support/orders.ts";
-import type { DurableHandle } from "../../../src/durable/caller/handle.ts";
+import type { ByKeyHandle } from "../../../src/hosting/handle.ts";
 
 /** Asks the node of a shop as a viewer does. */
 function viewerOf(
@@ -33,7 +33,7 @@ function viewerOf(
     store,
     types: new Map([["order", hostedType("order", machine, options)]]),
     references: { write: () => undefined, read: () => ({}) },
-    actor: (_, key) => orderOf(key) as unknown as DurableHandle,
+    actor: (_, key) => orderOf(key) as unknown as ByKeyHandle,
     waiting: (id) => orderOf(id.slice("order/".length)).waiting(),
     logs: () => Promise.resolve([]),
     clock: sim.clock,
@@ -257,7 +257,7 @@ Deno.test("a parked function isn't labelled running, and a viewer can accept its
       hostedType("ship", stepsMachine("ship", shop.logic), undefined),
     ]]),
     references: { write: () => undefined, read: () => ({}) },
-    actor: () => ship as unknown as DurableHandle,
+    actor: () => ship as unknown as ByKeyHandle,
     waiting: () => ship.waiting(),
     logs: () => Promise.resolve([]),
   }));
