@@ -128,9 +128,7 @@ export class VirtualClock implements Clock {
    * start and after each timer, so use it for asynchronous code.
    */
   async advanceAsync(ms: number): Promise<void> {
-    const endMs = this.#nowMs + ms;
-    await promisesSettle();
-    for (const _fired of this.#fireUntil(endMs)) await promisesSettle();
+    await this.runUntilAsync(() => false, ms);
   }
 
   /**

@@ -4,6 +4,9 @@
  * @module
  */
 
+import { isAddress } from "../wire/address_syntax.ts";
+import { isGroup, isLoopback, isUnspecified } from "../wire/addresses.ts";
+import { isBroadcast, LOOPBACK_ADDRESS } from "./addresses.ts";
 import { arrival } from "./deadlines.ts";
 import type {
   Clock,
@@ -15,17 +18,11 @@ import type {
   UdpOptions,
   UdpSocket,
 } from "../ports/world.ts";
-import * as addresses from "./addresses.ts";
 import type { InterfaceState, OpenSocket, SimHost } from "./host.ts";
 import { PortTable } from "./port_table.ts";
-import {
-  groupsVia,
-  type HostInterface,
-  route,
-  sourceAddress,
-  type Via,
-} from "./routes.ts";
+import { groupsVia, route, sourceAddress, type Via } from "./routes.ts";
 import { SimSocket, type SocketHost } from "./socket.ts";
+import type { Tally } from "./tally.ts";
 import type { Segment } from "./tcp_segment.ts";
 import { type TcpHost, TcpStack } from "./tcp_stack.ts";
 
@@ -34,6 +31,13 @@ const PAYLOAD_BYTES_MAX = 65_507;
 
 /** A wildcard: the socket may send from any address. */
 const ANY_ADDRESS = "0.0.0.0";
+
+/** The failures of UDP that TCP has too. */
+const bindFailures = [
+  "address_in_use",
+  "address_unavailable",
+  "permission_denied",
+] as const;
 
 export interface Datagram {
   readonly from: Endpoint;
@@ -54,23 +58,18 @@ interface HostNetwork {
   resolve(name: string): string | undefined;
   /** A random stream that depends only on the seed and the label. */
   random(label: string): Random;
-  /** Records an event of a datagram. */
-  note(
-    what: "sent" | "delivered" | "no_listener" | "interface_down",
-    datagram: Datagram,
-    at: string,
-  ): void;
+  readonly tally: Tally;
 }
 
 export class HostStack implements SimHost, SocketHost, TcpHost {
   address: string;
   readonly segment: string;
   readonly tcp: TcpStack = new TcpStack(this);
+  state: InterfaceState = "up";
   /** Set by the host's clock. */
   onKill?: () => void;
   readonly #network: HostNetwork;
   readonly #ports = new PortTable();
-  #interface: InterfaceState = "up";
   #bindsRefused: NetworkFailureCode | null = null;
   #joinsRefused: NetworkFailureCode | null = null;
 
@@ -85,14 +84,14 @@ export class HostStack implements SimHost, SocketHost, TcpHost {
   }
 
   get openSockets(): readonly OpenSocket[] {
-    const datagrams = this.#ports.sockets
+    const datagrams = [...this.#ports.sockets]
       .map(({ local, options }) => local ?? options);
     return [...datagrams, ...this.tcp.open]
       .map(({ address, port }) => ({ host: this.address, address, port }));
   }
 
   setInterface(state: InterfaceState): void {
-    this.#interface = state;
+    this.state = state;
     if (state === "deleted") this.deafen();
   }
 
@@ -109,7 +108,7 @@ export class HostStack implements SimHost, SocketHost, TcpHost {
   }
 
   breakSockets(port?: number): number {
-    const broken = this.#ports.sockets.filter(({ local }) =>
+    const broken = [...this.#ports.sockets].filter(({ local }) =>
       port === undefined || local?.port === port
     );
     for (const socket of broken) socket.break();
@@ -128,12 +127,12 @@ export class HostStack implements SimHost, SocketHost, TcpHost {
 
   open(options: UdpOptions, handlers: UdpHandlers): UdpSocket {
     const socket = new SimSocket(options, handlers, this);
-    this.#ports.add(socket);
+    this.#ports.sockets.add(socket);
     return socket;
   }
 
   closed(socket: SimSocket): void {
-    this.#ports.delete(socket);
+    this.#ports.sockets.delete(socket);
   }
 
   bind(socket: SimSocket): Endpoint | NetworkFailureCode {
@@ -147,9 +146,7 @@ export class HostStack implements SimHost, SocketHost, TcpHost {
     const { address } = this;
     const subnet = `${address}/${address.includes(":") ? 64 : 24}`;
     return [
-      ...this.#interface === "deleted"
-        ? []
-        : [{ name: "eth0", address, subnet }],
+      ...this.state === "deleted" ? [] : [{ name: "eth0", address, subnet }],
       { name: "lo", address: "127.0.0.1", subnet: "127.0.0.1/8" },
     ];
   }
@@ -163,11 +160,11 @@ export class HostStack implements SimHost, SocketHost, TcpHost {
     const isUnsupported = ttl < 1 || ttl > 255 || !Number.isInteger(ttl) ||
       /^::%\d+$/.test(interfaceAddress ?? "");
     if (isUnsupported) return { refused: "unknown" };
-    if (!groups.every(addresses.isMulticast)) {
+    if (!groups.every(isGroup)) {
       return { refused: "interface_gone" };
     }
-    const isRouted = interfaceAddress === undefined && addresses.isWildcard(on);
-    return groupsVia(this.#routing, on) ??
+    const isRouted = interfaceAddress === undefined && isUnspecified(on);
+    return groupsVia(this, on) ??
       { refused: isRouted ? "no_route" : "interface_gone" };
   }
 
@@ -178,18 +175,18 @@ export class HostStack implements SimHost, SocketHost, TcpHost {
     to: Endpoint,
   ): NetworkFailureCode | undefined {
     if (bytes.length > PAYLOAD_BYTES_MAX) return "too_large";
-    const via = route(this.#routing, options, to, interfaceAddress);
+    const via = route(this, options, to, interfaceAddress);
     if (!via) return "no_route";
     const address = sourceAddress(
-      this.#routing,
+      this,
       local.address,
       to.address,
       via,
     );
     const ttl = options.multicast?.ttl ?? 1;
     const datagram = { from: { address, port: local.port }, to, bytes, ttl };
-    this.#network.note("sent", datagram, this.address);
-    if (via === "loopback" || this.#isForMany(to)) {
+    this.#network.tally.note("sent", datagram, this.address);
+    if (via === "loopback" || this.isForMany(to)) {
       this.clock.setTimeout(arrival(() => this.#deliver(datagram, via)), 0);
     }
     if (via === "interface") this.#network.carry(datagram, this);
@@ -202,8 +199,8 @@ export class HostStack implements SimHost, SocketHost, TcpHost {
 
   /** Receives a datagram from the network. */
   receive(datagram: Datagram): void {
-    if (this.#interface === "up") return this.#deliver(datagram, "interface");
-    this.#network.note("interface_down", datagram, this.address);
+    if (this.state === "up") return this.#deliver(datagram, "interface");
+    this.#network.tally.note("interface_down", datagram, this.address);
   }
 
   random(label: string): Random {
@@ -211,19 +208,20 @@ export class HostStack implements SimHost, SocketHost, TcpHost {
   }
 
   resolve(name: string): string | undefined {
-    if (addresses.isAddress(name)) return name;
-    if (name === "localhost") return addresses.LOOPBACK_ADDRESS;
+    if (isAddress(name)) return name;
+    if (name === "localhost") return LOOPBACK_ADDRESS;
     return this.#network.resolve(name);
   }
 
   sourceFor(to: Endpoint): string | undefined {
     const via = this.#viaFor(to);
-    return via && sourceAddress(this.#routing, ANY_ADDRESS, to.address, via);
+    return via && sourceAddress(this, ANY_ADDRESS, to.address, via);
   }
 
   refusal(address: string): TcpFailureCode | undefined {
-    if (this.#bindsRefused) return tcpCode(this.#bindsRefused);
-    const isForOne = this.#owns(address) && !addresses.isMulticast(address);
+    const code = this.#bindsRefused;
+    if (code) return bindFailures.find((each) => each === code) ?? "unknown";
+    const isForOne = this.#owns(address) && !isGroup(address);
     return isForOne ? undefined : "address_unavailable";
   }
 
@@ -240,13 +238,13 @@ export class HostStack implements SimHost, SocketHost, TcpHost {
 
   /** Receives a segment from the network. */
   receiveSegment(segment: Segment): void {
-    if (this.#interface === "up") this.tcp.receive(segment);
+    if (this.state === "up") this.tcp.receive(segment);
   }
 
   #viaFor(to: Endpoint): Via | undefined {
-    if (addresses.isMulticast(to.address)) return undefined;
+    if (isGroup(to.address)) return undefined;
     return route(
-      this.#routing,
+      this,
       { address: ANY_ADDRESS, broadcast: false },
       to,
     );
@@ -255,39 +253,24 @@ export class HostStack implements SimHost, SocketHost, TcpHost {
   #deliver(datagram: Datagram, via: Via): void {
     const { to, from, bytes } = datagram;
     const receivers = this.#ports.receivers(to, via, this.address);
-    if (receivers.length === 0 && !this.#isForMany(to)) {
-      this.#network.note("no_listener", datagram, this.address);
+    if (receivers.length === 0 && !this.isForMany(to)) {
+      this.#network.tally.note("no_listener", datagram, this.address);
     }
     for (const socket of receivers) {
       if (!socket.isBound) continue; // closed by the handler of another socket
-      this.#network.note("delivered", datagram, this.address);
+      this.#network.tally.note("delivered", datagram, this.address);
       socket.receive(bytes, from);
     }
   }
 
   #owns(address: string): boolean {
-    if (address === this.address) return this.#interface !== "deleted";
-    return addresses.isWildcard(address) || addresses.isLoopback(address) ||
-      addresses.isMulticast(address);
+    if (address === this.address) return this.state !== "deleted";
+    return isUnspecified(address) || isLoopback(address) ||
+      isGroup(address);
   }
 
-  #isForMany({ address }: Endpoint): boolean {
-    return addresses.isMulticast(address) ||
-      addresses.isBroadcast(address, this.address);
-  }
-
-  get #routing(): HostInterface {
-    return { address: this.address, state: this.#interface };
-  }
-}
-
-function tcpCode(code: NetworkFailureCode): TcpFailureCode {
-  switch (code) {
-    case "address_in_use":
-    case "address_unavailable":
-    case "permission_denied":
-      return code;
-    default:
-      return "unknown";
+  /** Whether it is a group, or a broadcast on this host's segment. */
+  isForMany({ address }: Endpoint): boolean {
+    return isGroup(address) || isBroadcast(address, this.address);
   }
 }

@@ -51,7 +51,9 @@ export class Link {
   /** Arrival times of a datagram sent at `nowMs`: none, one or two. */
   transmit(nowMs: number, conditions: LinkConditions): readonly number[] {
     // Always draw the same number, so that changed conditions don't affect other datagrams.
-    const [loss, duplicate, reorder, hold, delay, delayAgain] = this.#draw6();
+    const draw = (): number => this.#random.next();
+    const loss = draw(), duplicate = draw(), reorder = draw();
+    const hold = draw(), delay = draw(), delayAgain = draw();
     if (loss < conditions.lossRate) return [];
     const held = reorder < conditions.reorderRate
       ? hold * conditions.reorderMsMax
@@ -73,10 +75,5 @@ export class Link {
     if (heldMs !== undefined) return atMs + heldMs;
     this.#lastArrivalMs = Math.max(this.#lastArrivalMs, atMs);
     return this.#lastArrivalMs;
-  }
-
-  #draw6(): readonly [number, number, number, number, number, number] {
-    const draw = () => this.#random.next();
-    return [draw(), draw(), draw(), draw(), draw(), draw()];
   }
 }

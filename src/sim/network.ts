@@ -8,11 +8,11 @@
  * @module
  */
 
+import { isGroup } from "../wire/addresses.ts";
 import { arrival } from "./deadlines.ts";
 import type { Clock } from "../ports/world.ts";
 import { getOrInsert } from "../wire/built_ins.ts";
 import { SimDns } from "./dns.ts";
-import { isBroadcast, isMulticast } from "./addresses.ts";
 import type { OpenSocket, SimHost } from "./host.ts";
 import { type Datagram, HostStack } from "./host_stack.ts";
 import { LAN, Link, type LinkConditions } from "./link.ts";
@@ -79,7 +79,7 @@ export class SimNetwork {
       carrySegment: (segment, from) => this.#carrySegment(segment, from),
       resolve: (name) => this.dns.addressOf(name),
       random: (label) => this.#random.fork(label),
-      note: (what, datagram, at) => this.#tally.note(what, datagram, at),
+      tally: this.#tally,
     });
     this.#hosts.set(address, created);
     return created;
@@ -159,7 +159,7 @@ export class SimNetwork {
 
   #carry(datagram: Datagram, from: HostStack): void {
     const receivers = this.#receivers(datagram, from);
-    if (receivers.length === 0 && !isForMany(datagram, from)) {
+    if (receivers.length === 0 && !from.isForMany(datagram.to)) {
       this.#tally.note("no_host", datagram, datagram.to.address);
     }
     for (const to of receivers) this.#transmit(datagram, from, to);
@@ -167,11 +167,11 @@ export class SimNetwork {
 
   #receivers(datagram: Datagram, from: HostStack): readonly HostStack[] {
     const { to, ttl } = datagram;
-    if (!isForMany(datagram, from)) {
+    if (!from.isForMany(datagram.to)) {
       const host = this.#hosts.get(to.address);
       return host ? [host] : [];
     }
-    const leaves = isMulticast(to.address) && ttl > 1;
+    const leaves = isGroup(to.address) && ttl > 1;
     return [...this.#hosts.values()].filter((host) =>
       host !== from && (leaves || host.segment === from.segment) &&
       host.holds(to.port)
@@ -225,8 +225,4 @@ export class SimNetwork {
       ...this.#linkConditions.get(key),
     });
   }
-}
-
-function isForMany({ to }: Datagram, from: HostStack): boolean {
-  return isMulticast(to.address) || isBroadcast(to.address, from.address);
 }

@@ -5,29 +5,16 @@
  */
 
 import type { Endpoint, NetworkFailureCode } from "../ports/world.ts";
-import { isBroadcast, isMulticast, isWildcard, overlap } from "./addresses.ts";
+import { isGroup, isUnspecified } from "../wire/addresses.ts";
+import { isBroadcast, overlap } from "./addresses.ts";
 import { DynamicPorts } from "./dynamic_ports.ts";
 import type { Via } from "./routes.ts";
 import type { SimSocket } from "./socket.ts";
 
 export class PortTable {
-  readonly #sockets = new Set<SimSocket>();
+  /** All open sockets, also those without a port. The last one bound is at the end. */
+  readonly sockets: Set<SimSocket> = new Set();
   readonly #dynamicPorts = new DynamicPorts();
-
-  /** All open sockets; the last one bound is at the end. */
-  get sockets(): readonly SimSocket[] {
-    return [...this.#sockets];
-  }
-
-  /** Adds a socket, which has no port yet. */
-  add(socket: SimSocket): void {
-    this.#sockets.add(socket);
-  }
-
-  /** Removes a socket and frees its port. */
-  delete(socket: SimSocket): void {
-    this.#sockets.delete(socket);
-  }
 
   /** Assigns the port that a socket asks for, or returns the reason for refusing it. */
   bind(socket: SimSocket): Endpoint | NetworkFailureCode {
@@ -43,8 +30,8 @@ export class PortTable {
       !(shared && rivals.every(({ options }) => options.shared))
     ) return "address_in_use";
     // Move it to the end: if sockets share a port, unicast datagrams go to the last one bound.
-    this.#sockets.delete(socket);
-    this.#sockets.add(socket);
+    this.sockets.delete(socket);
+    this.sockets.add(socket);
     return { address, port };
   }
 
@@ -58,12 +45,12 @@ export class PortTable {
   receivers(to: Endpoint, via: Via, hostAddress: string): readonly SimSocket[] {
     const holders = this.#holders(to.port).filter((socket) => socket.isBound);
     const onWildcard = holders.filter(({ options }) =>
-      isWildcard(options.address)
+      isUnspecified(options.address)
     );
     const onAddress = holders.filter(({ options }) =>
       options.address === to.address
     );
-    if (isMulticast(to.address)) {
+    if (isGroup(to.address)) {
       return [...onWildcard, ...onAddress].filter((socket) =>
         socket.isMember(to.address, via)
       );
@@ -73,6 +60,6 @@ export class PortTable {
   }
 
   #holders(port: number): readonly SimSocket[] {
-    return this.sockets.filter(({ local }) => local?.port === port);
+    return [...this.sockets].filter(({ local }) => local?.port === port);
   }
 }

@@ -5,7 +5,9 @@
  */
 
 import type { Endpoint, UdpOptions } from "../ports/world.ts";
-import * as addresses from "./addresses.ts";
+import { isAddress } from "../wire/address_syntax.ts";
+import { isGroup, isLoopback, isUnspecified } from "../wire/addresses.ts";
+import { isBroadcast, LOOPBACK_ADDRESS } from "./addresses.ts";
 import type { InterfaceState } from "./host.ts";
 import { isPort } from "../wire/gossiperl/kinds.ts";
 
@@ -24,9 +26,9 @@ export function groupsVia(
   interfaceAddress?: string,
 ): Via | undefined {
   const chosen = interfaceAddress ?? host.address;
-  if (addresses.isLoopback(chosen) || chosen.endsWith("%lo")) return "loopback";
+  if (isLoopback(chosen) || chosen.endsWith("%lo")) return "loopback";
   if (host.state === "deleted") return undefined;
-  const isOurs = chosen === host.address || addresses.isWildcard(chosen) ||
+  const isOurs = chosen === host.address || isUnspecified(chosen) ||
     chosen.includes("%");
   return isOurs ? "interface" : undefined;
 }
@@ -38,14 +40,15 @@ export function route(
   to: Endpoint,
   interfaceAddress?: string,
 ): Via | undefined {
-  if (!addresses.isAddress(to.address) || !isPort(to.port)) return undefined;
-  if (addresses.isLoopback(to.address)) return "loopback";
+  if (!isAddress(to.address) || !isPort(to.port)) return undefined;
+  if (isLoopback(to.address)) return "loopback";
   if (to.address === host.address) {
     return host.state === "deleted" ? undefined : "loopback";
   }
-  const way = addresses.isMulticast(to.address)
-    ? groupsVia(host, interfaceAddress)
-    : unicastVia(host, options, to.address);
+  const isBarred = isLoopback(options.address) ||
+    !options.broadcast && isBroadcast(to.address, host.address);
+  const unicast = isBarred ? undefined : "interface";
+  const way = isGroup(to.address) ? groupsVia(host, interfaceAddress) : unicast;
   return way === "interface" && host.state !== "up" ? undefined : way;
 }
 
@@ -56,22 +59,11 @@ export function sourceAddress(
   to: string,
   via: Via,
 ): string {
-  if (!addresses.isWildcard(bound) && !addresses.isMulticast(bound)) {
+  if (!isUnspecified(bound) && !isGroup(bound)) {
     return bound;
   }
-  if (addresses.isLoopback(to)) return to;
+  if (isLoopback(to)) return to;
   return via === "loopback" && to !== host.address
-    ? addresses.LOOPBACK_ADDRESS
+    ? LOOPBACK_ADDRESS
     : host.address;
-}
-
-function unicastVia(
-  host: HostInterface,
-  options: RouteOptions,
-  to: string,
-): Via | undefined {
-  if (addresses.isLoopback(options.address)) return undefined;
-  return options.broadcast || !addresses.isBroadcast(to, host.address)
-    ? "interface"
-    : undefined;
 }

@@ -13,10 +13,7 @@ export interface RunStep {
   readonly to?: string;
 }
 
-/**
- * Describes a run of the simulated cluster in the documentation's interactive tour. {@linkcode runLink} turns it into a
- * link that replays the run.
- */
+/** Describes a run of the simulated cluster in the documentation's interactive tour. */
 export interface Run {
   readonly seed: number;
   /** The name of the example program that runs in the simulated cluster. */
@@ -26,9 +23,6 @@ export interface Run {
   /** The actions to perform on the cluster during the run, the earliest first. */
   readonly steps?: readonly RunStep[];
 }
-
-/** Where `deno task docs:preview` serves the tour. */
-const previewAddress = "http://localhost:4173/";
 
 /** More steps than anyone does by hand. Longer links don't work everywhere. */
 const stepsMax = 200;
@@ -65,17 +59,6 @@ export function runOfText(text: string): Run | undefined {
     ...speed > 0 && speed < Infinity && { speed },
     steps: steps.sort((a, b) => a.atMs - b.atMs),
   };
-}
-
-/**
- * Returns a link that replays `run` in the documentation's interactive tour. It works only for the tour's coffee shop
- * example, not for your own programs. The link holds the first 200 `steps`, and no actions taken in the inspector.
- *
- * `site` is the URL of the documentation, by default `http://localhost:4173/`. To serve the documentation there, run
- * `deno task docs` and `deno task docs:preview` in Rookery's repository.
- */
-export function runLink(run: Run, site: string = previewAddress): string {
-  return `${site}#${textOfRun(run)}`;
 }
 
 function wholeNumber(text: string | null | undefined): number | undefined {

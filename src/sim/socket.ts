@@ -43,6 +43,8 @@ export interface SocketHost {
 
 export class SimSocket implements UdpSocket {
   readonly options: UdpOptions;
+  /** Undefined until it is bound. */
+  local: Endpoint | undefined;
   readonly #host: SocketHost;
   readonly #handlers: UdpHandlers;
   readonly #beforeBound: [Uint8Array, Endpoint][] = [];
@@ -50,7 +52,6 @@ export class SimSocket implements UdpSocket {
   /** Why the latest join was refused. */
   #refusal: NetworkFailureCode = "interface_gone";
   #state: "opening" | "bound" | "useless" | "closed" = "opening";
-  #local: Endpoint | undefined;
   /** The route of its groups; undefined if it has joined none. */
   #via: Via | undefined;
 
@@ -64,11 +65,6 @@ export class SimSocket implements UdpSocket {
     this.#later(() => this.#open());
   }
 
-  /** Address and port; undefined until it is bound. */
-  get local(): Endpoint | undefined {
-    return this.#local;
-  }
-
   /** The interface on which it sends to groups. */
   get interfaceAddress(): string | undefined {
     return this.#memberships?.joined[0] ??
@@ -78,18 +74,11 @@ export class SimSocket implements UdpSocket {
 
   send(bytes: Uint8Array, to: Endpoint): void {
     if (this.#state === "opening") this.#beforeBound.push([bytes, to]);
-    if (this.#state !== "bound" || !this.#local) return;
-    const refused = this.#host.send(this, this.#local, bytes.slice(), to);
-    if (refused) {
-      this.#later(() =>
-        this.#fail(
-          "send",
-          refused,
-          `to ${endpointText(to.address, to.port)}`,
-          to,
-        )
-      );
-    }
+    if (this.#state !== "bound" || !this.local) return;
+    const refused = this.#host.send(this, this.local, bytes.slice(), to);
+    if (!refused) return;
+    const what = `to ${endpointText(to.address, to.port)}`;
+    this.#later(() => this.#fail("send", refused, what, to));
   }
 
   rejoin(): void {
@@ -140,7 +129,7 @@ export class SimSocket implements UdpSocket {
     if (typeof bound === "string") {
       return this.#fail("bind", bound, endpointText(address, port));
     }
-    this.#local = bound;
+    this.local = bound;
     if (this.#memberships?.join() === false) return this.#failJoin();
     this.#state = "bound";
     // Earlier datagrams first: the owner may send more from its handler.

@@ -41,8 +41,9 @@ export class SimTcpSocket implements TcpSocket {
   #opened: (() => void) | undefined;
   /** Its admission as an incoming connection; undefined for outgoing ones. */
   place: IncomingConnection | undefined;
-  #local: Endpoint | undefined;
-  #remote: Endpoint | undefined;
+  /** Both are undefined until it connects. */
+  local: Endpoint | undefined;
+  remote: Endpoint | undefined;
   /** Whether the owner has closed it, or knows that it has ended. */
   #isOver = false;
   #isGone = false;
@@ -72,16 +73,6 @@ export class SimTcpSocket implements TcpSocket {
     else this.close();
   }
 
-  /** Undefined until it connects. */
-  get local(): Endpoint | undefined {
-    return this.#local;
-  }
-
-  /** Undefined until it connects. */
-  get remote(): Endpoint | undefined {
-    return this.#remote;
-  }
-
   /** Whether it has an owner that hasn't closed it. */
   get isHeld(): boolean {
     return this.#handlers !== undefined;
@@ -98,8 +89,8 @@ export class SimTcpSocket implements TcpSocket {
 
   /** Starts the handshake, at either end. */
   connect(local: Endpoint, remote: Endpoint): void {
-    this.#local = local;
-    this.#remote = remote;
+    this.local = local;
+    this.remote = remote;
     this.#outgoing.open();
   }
 
@@ -217,7 +208,7 @@ export class SimTcpSocket implements TcpSocket {
   }
 
   #lost(code: "reset" | "timed_out"): void {
-    const { address, port } = this.#remote!;
+    const { address, port } = this.remote!;
     const whom = `${address}:${port}`;
     if (!this.#opened) this.fail("read", code, `Cannot read from ${whom}`);
     else {
@@ -252,7 +243,7 @@ export class SimTcpSocket implements TcpSocket {
 
   #drop(): void {
     if (this.#isGone) return;
-    if (this.#remote) this.#host.transmit({ what: "reset" }, this);
+    if (this.remote) this.#host.transmit({ what: "reset" }, this);
     this.#forget();
   }
 

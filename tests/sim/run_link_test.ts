@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { runLink, runOfText, textOfRun } from "../../src/sim/run_link.ts";
+import { runOfText, textOfRun } from "../../src/sim/run_link.ts";
 
 Deno.test("a link contains a whole run", () => {
   const run = {
@@ -14,10 +14,6 @@ Deno.test("a link contains a whole run", () => {
   const text = "seed=7&scenario=shop&speed=3&steps=6200.kill.west,9000.heal";
   assert.equal(textOfRun(run), text);
   assert.deepEqual(runOfText(`#${text}`), run);
-  assert.equal(
-    runLink({ seed: 7 }, "https://docs.example/"),
-    "https://docs.example/#seed=7",
-  );
 });
 
 Deno.test("a link that someone has changed never throws", () => {

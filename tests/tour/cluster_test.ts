@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { setup } from "xstate";
 import { forEachSeed } from "../../src/sim/mod.ts";
-import { runLink } from "../../src/sim/run_link.ts";
+import { textOfRun } from "../../src/sim/run_link.ts";
 import { Cluster } from "../../docs/tour/cluster.ts";
 import { story } from "../../docs/tour/page/story.ts";
 import type { ClusterView } from "../../docs/tour/view.ts";
@@ -56,7 +56,7 @@ Deno.test("every step of the story shows its result, whatever the seed", async (
       }
       await cluster.advance(500);
     }
-  }, (seed) => runLink({ seed, steps: cluster.steps }));
+  }, (seed) => `#${textOfRun({ seed, steps: cluster.steps })}`);
 });
 
 Deno.test("the story goes on, whatever the visitor has done to the grinder's node", async () => {
