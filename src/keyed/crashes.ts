@@ -4,20 +4,18 @@
  * @module
  */
 import { type Intensity, type Spending, spendOwn } from "../otp/strategy.ts";
+import { AgeMap } from "../protocol/general/age_map.ts";
 
 /** Limit of remembered keys. The one that crashed first gets a new budget. */
 const CRASHED_MAX = 10_000;
 
 export class Crashes {
-  readonly #spent = new Map<string, Spending>();
+  readonly #spent = new AgeMap<Spending>(CRASHED_MAX);
 
   /** Notes a crash. Returns how long the key must wait, in ms. */
   add(id: string, nowMs: number, intensity: Intensity): number {
-    const spent = this.#spent;
-    const spending = spendOwn(spent.get(id), nowMs, intensity);
-    spent.delete(id);
-    spent.set(id, spending);
-    if (spent.size > CRASHED_MAX) spent.delete(spent.keys().next().value!);
+    const spending = spendOwn(this.#spent.get(id), nowMs, intensity);
+    this.#spent.set(id, spending);
     return Math.max(0, spending.resumesAtMs - nowMs);
   }
 

@@ -16,6 +16,18 @@ const PAGE = 2_000, SEARCHED_MAX = 200_000;
 
 const failing = { status: "active", terms: failingTerms } as const;
 
+/** Yields the actors that a query selects, `limit` at a time. The last page has fewer. */
+export async function* pagesOf(
+  store: DurableStore,
+  query: ListQuery,
+): AsyncGenerator<readonly Listed[], void, void> {
+  for (let after: string | undefined = ""; after !== undefined;) {
+    const page: readonly Listed[] = await store.list({ ...query, after });
+    yield page;
+    after = page[query.limit - 1]?.id;
+  }
+}
+
 /** The number of actors whose attempts fail, and that aren't parked. A store without searches doesn't know any. */
 export async function countFailing(
   store: DurableStore,
@@ -54,26 +66,16 @@ export async function findOldest(
   const oldest = new Map<string, Listed>();
   let isComplete = true;
   for (const status of ["parked", "active"] as const) {
-    let after: string | undefined = "";
-    for (
-      let seen = 0;
-      after !== undefined && seen < SEARCHED_MAX;
-      seen += PAGE
-    ) {
-      const page: readonly Listed[] = await store.list({
-        type,
-        status,
-        after,
-        limit: PAGE,
-      });
+    let seen = 0;
+    for await (const page of pagesOf(store, { type, status, limit: PAGE })) {
       for (const actor of page) {
-        if (
-          actor.changedAtMs < (oldest.get(actor.value)?.changedAtMs ?? Infinity)
-        ) oldest.set(actor.value, actor);
+        const knownMs = oldest.get(actor.value)?.changedAtMs ?? Infinity;
+        if (actor.changedAtMs < knownMs) oldest.set(actor.value, actor);
       }
-      after = page[PAGE - 1]?.id;
+      if ((seen += page.length) < SEARCHED_MAX) continue;
+      isComplete = false;
+      break;
     }
-    isComplete &&= after === undefined;
   }
   return { actors: [...oldest.values()], isComplete };
 }

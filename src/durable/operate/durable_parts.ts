@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { Commit, Head } from "../../ports/coordination.ts";
 import type { DurableStore } from "../../ports/store.ts";
 import type { Bookkeeping } from "../format/record.ts";
 import { hasLogs } from "../store/log_store.ts";
@@ -22,6 +23,15 @@ const durableParts = {
 
 /** Is appended to the stamp of a save by a write that a copy may overwrite, such as one that changes when it is due. */
 export const TIDIED = "+";
+
+/** The commit of such a write. Each copy that could overwrite the row still can. */
+export function tidyingOf(
+  { stamp }: Head,
+  lease: string,
+  life?: number,
+): Commit {
+  return { lease, stamp: stamp + TIDIED, basis: stamp, life, claims: false };
+}
 
 /** Whether a host that saves has left this stamp in a row, and not a durable one. Commands leave no stamp of their own. */
 export function isSavedStamp(stamp: string): boolean {

@@ -8,7 +8,8 @@ import type { Append, DurableStore, StoredActor } from "../../ports/store.ts";
 import { type FailuresByKey, TRYING } from "../../statecharts/failures.ts";
 import { stateText } from "../../statecharts/machine_nodes.ts";
 import { isParked, isRetried, retried } from "../format/codes.ts";
-import { isSavedStamp, TIDIED } from "./durable_parts.ts";
+import { pagesOf } from "./census.ts";
+import { isSavedStamp, tidyingOf } from "./durable_parts.ts";
 
 /** Actors that a search reads at once. */
 const pageSize = 100;
@@ -43,9 +44,8 @@ export async function findParkedSaves(
 ): Promise<readonly string[]> {
   const query = { type, status: "active", limit: pageSize } as const;
   const found: string[] = [];
-  let after: string | undefined, hasSaves = false;
-  do {
-    const page = await store.list({ ...query, ...after && { after } });
+  let hasSaves = false;
+  for await (const page of pagesOf(store, query)) {
     const rows = await Promise.all(page.map(({ id }) => store.load(id)));
     for (const [at, { id }] of page.entries()) {
       const row = rows[at];
@@ -58,8 +58,8 @@ export async function findParkedSaves(
         skipped(id, error);
       }
     }
-    after = page[pageSize - 1]?.id;
-  } while (after && hasSaves);
+    if (!hasSaves) break;
+  }
   return found;
 }
 
@@ -81,8 +81,7 @@ export function savedRetryOf(
     dueAtMs === null && isRetried(own) && own.retryAtMs !== TRYING
   );
   if (!machine || !isStuck) return undefined;
-  const { holder, stamp: basis } = head!;
-  if (holder !== null) throw new HeldByHost(id);
+  if (head!.holder !== null) throw new HeldByHost(id);
   const failures = Object.fromEntries(
     before.map(([key, own]) => [
       key,
@@ -99,6 +98,6 @@ export function savedRetryOf(
     dueAtMs: wallMs,
     steps: [],
     // A copy that is just starting or moving may still write the row. That loses the retry, and none of its events.
-    commit: { lease: "", stamp: basis + TIDIED, basis, claims: false },
+    commit: tidyingOf(head!, ""),
   };
 }

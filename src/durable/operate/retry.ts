@@ -53,7 +53,7 @@ export async function findHeldBack(
   const query = { types: [type], untilMs, limit: pageSize };
   let after: FreeActor | undefined;
   do {
-    const page = await store.findFree?.({ ...query, after }) ?? [];
+    const page = await store.findFree({ ...query, after });
     const rows = await Promise.all(page.map(({ id }) => store.load(id)));
     rows.forEach((stored, at) => {
       if (!stored) return;

@@ -7,10 +7,9 @@
  *
  * @module
  */
-import type { Clock } from "../../ports/world.ts";
-import type { Copies } from "../copies.ts";
 import type { Copy } from "../copy.ts";
 import type { Room } from "./hooks.ts";
+import type { SavedParts } from "./parts.ts";
 import type { Waits } from "./waits.ts";
 
 /** Limit of the keys that wait for their last save. */
@@ -19,11 +18,7 @@ const LEAVING_MAX = 256;
 /** A search that finds nothing is followed by a pause of 1 ms for so many keys, so that refused calls stay cheap. */
 const KEYS_PER_MS = 200;
 
-interface EvictionsParts {
-  readonly clock: Clock;
-  readonly copies: Copies;
-  readonly waits: Waits;
-}
+type EvictionsParts = SavedParts & { readonly waits: Waits };
 
 export class Evictions {
   readonly #parts: EvictionsParts;

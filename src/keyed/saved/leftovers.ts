@@ -7,12 +7,11 @@
  */
 import { tombstoneOf } from "../../durable/format/deletion.ts";
 import { parseRecord, type Unconfirmed } from "../../durable/format/record.ts";
-import type { SavingStore } from "../../durable/saving_store.ts";
-import type { Clock } from "../../ports/world.ts";
+import { tidyingOf } from "../../durable/operate/durable_parts.ts";
 import { outsideTraces } from "../../protocol/tracing.ts";
 import { getOrInsert } from "../../wire/built_ins.ts";
-import { tidiedStamp } from "./descent.ts";
 import { Outbox, type OutboxSender } from "./outbox.ts";
+import type { SavedParts } from "./parts.ts";
 
 /** Rows that are written at once. */
 const PAGE = 32;
@@ -20,11 +19,7 @@ const PAGE = 32;
 /** Time until writes continue after one has failed, in ms. */
 const RETRY_MS = 1_000;
 
-export type LeftoversParts = OutboxSender["parts"] & {
-  readonly store: SavingStore;
-  readonly clock: Clock;
-  failed(id: string, error: unknown): void;
-};
+type LeftoversParts = SavedParts & OutboxSender["parts"];
 
 interface Leftover {
   readonly outbox: Outbox;
@@ -117,11 +112,7 @@ export class Leftovers {
     const left = { ...bookkeeping, unconfirmed };
     const [isAccepted] = await access.append([{
       ...tombstoneOf({ id, seq, writer, sinceUs }, left, record.lastNumber),
-      commit: {
-        lease: head.holder ?? lease.id,
-        stamp: tidiedStamp(head),
-        ...{ basis: head.stamp, life, claims: false },
-      },
+      commit: tidyingOf(head, head.holder ?? lease.id, life),
     }]);
     return isAccepted!;
   }
