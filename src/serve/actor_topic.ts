@@ -6,36 +6,30 @@
  */
 import type { Interest } from "../processes/typed/observable_handle.ts";
 import type { Observation } from "../processes/typed/observation.ts";
-import type { PresentId } from "../protocol/messaging/presence.ts";
 import type { Wanted } from "../protocol/served.ts";
 import { Access, idOf, NO_REFRESH } from "./access.ts";
 import type { Follower } from "./feeds.ts";
 import { readFinished } from "./finished_actor.ts";
-import type { Visit } from "./presence.ts";
-import { actorIn } from "./report.ts";
+import type { Reporter, Visitor } from "./presence.ts";
 import { SentView } from "./sent_view.ts";
 import type { Attempt, Subscription, Topic } from "./subscription.ts";
 
 const reading = { operation: "read" } as const;
 
 export class ActorTopic implements Topic {
-  #wanted: Wanted;
+  wanted: Wanted;
   #sent: SentView | undefined;
 
   constructor(wanted: Wanted) {
-    this.#wanted = wanted;
-  }
-
-  get actor(): string | undefined {
-    return actorIn(this.#wanted);
+    this.wanted = wanted;
   }
 
   attempt(subscription: Subscription): Attempt {
-    const { type, key, listens, finishedIn } = this.#wanted;
-    this.#sent ??= new SentView(subscription, this.#wanted);
+    const { type, key, listens, finishedIn } = this.wanted;
+    this.#sent ??= new SentView(subscription, this.wanted);
     // The hashes leave the memory with the first view.
-    this.#wanted = { type, key, listens, finishedIn };
-    return new ActorAttempt(subscription, this.#wanted, this.#sent);
+    this.wanted = { type, key, listens, finishedIn };
+    return new ActorAttempt(subscription, this.wanted, this.#sent);
   }
 }
 
@@ -54,8 +48,9 @@ class ActorAttempt implements Attempt, Follower {
   #due: "authorize" | "view" | undefined;
   #state: "idle" | "preparing" | "stopped" = "idle";
   #unfollow: (() => void) | undefined;
-  #presentId: PresentId | undefined;
-  #visit: Visit | undefined;
+  /** Both are set while its user is present. */
+  #visitor: Visitor | undefined;
+  #reporter: Reporter | undefined;
 
   constructor(subscription: Subscription, wanted: Wanted, sent: SentView) {
     this.#subscription = subscription;
@@ -67,11 +62,8 @@ class ActorAttempt implements Attempt, Follower {
     const subscription = this.#subscription, wanted = this.#wanted;
     const { service, session } = subscription.outlet, { feeds } = service;
     try {
-      const { handle, spec } = this.#access = new Access(
-        service,
-        session.login,
-        wanted,
-      );
+      this.#access = new Access(service, session.login, wanted);
+      const { handle, spec } = this.#access;
       let read: Promise<Observation> | undefined;
       const verdict = await this.#access.authorize(
         reading,
@@ -108,7 +100,7 @@ class ActorAttempt implements Attempt, Follower {
       this.#sent.loseEvents();
     } else if (!seen.isAfter(this.#latest)) return;
     this.#latest = seen;
-    this.#visit?.saw(seen);
+    this.#reporter?.saw(seen);
     this.flush();
   }
 
@@ -118,7 +110,7 @@ class ActorAttempt implements Attempt, Follower {
   }
 
   heard(): void {
-    this.#visit?.heard();
+    this.#reporter?.heard(this.#visitor!);
   }
 
   flush(): void {
@@ -140,7 +132,7 @@ class ActorAttempt implements Attempt, Follower {
     this.#state = "stopped";
     this.#sent.pause();
     this.#unfollow?.();
-    this.#visit?.end();
+    this.#reporter?.remove(this.#visitor!);
   }
 
   #read(interest: Interest): Promise<Observation> {
@@ -164,17 +156,15 @@ class ActorAttempt implements Attempt, Follower {
   /** Call it whenever `authorize` has agreed, since the caller may have changed. */
   #bePresent(): void {
     const id = this.#access.presentId();
-    if (id === this.#presentId) return;
-    const before = this.#visit,
-      { outlet } = this.#subscription,
-      { service, session } = outlet;
+    const before = this.#visitor, reporter = this.#reporter;
+    if (id === before?.id) return;
+    const { outlet } = this.#subscription, { service, session } = outlet;
     const fail = (error: unknown): void => this.fail(error);
-    this.#presentId = id;
-    this.#visit = id === undefined
-      ? undefined
-      : service.presences.visit(this.#access.handle, { id, session, fail });
-    if (this.#visit) outlet.expectAnswers();
-    before?.end();
+    this.#visitor = id === undefined ? undefined : { id, session, fail };
+    this.#reporter = this.#visitor &&
+      service.presences.visit(this.#access.handle, this.#visitor);
+    if (this.#visitor) outlet.expectAnswers();
+    reporter?.remove(before!);
   }
 
   /** Sends a state that needs `authorize` first, or a time slice, as all of a client's subscriptions may at once. */
@@ -213,7 +203,7 @@ class ActorAttempt implements Attempt, Follower {
       this.#sent.send(this.#access, seen, this.#listens, isRewound);
       if (seen.isLast) this.#subscription.finish();
     } catch (error) {
-      this.#visit?.end(true);
+      this.#reporter?.remove(this.#visitor!, true);
       this.fail(error);
     }
   }

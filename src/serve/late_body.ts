@@ -9,7 +9,6 @@ import type { Service } from "./access.ts";
 import type { Call, calls } from "./call.ts";
 import { jsonText } from "./json.ts";
 import { refusalOf } from "./refusal.ts";
-import type { BodySink, Source } from "./transports.ts";
 
 /** A reply that comes within this time gets an ordinary response, whose status tells a failure; in ms. */
 const PROMPT_MS = 50;
@@ -18,24 +17,24 @@ type During = Parameters<Service["report"]>[1] & {
   readonly operation: (typeof calls)[number];
 };
 
-/** Makes the call. Resolves to a body if the response must begin before the call has ended. */
+/** Makes the call. Resolves to the promise of a body if the response must begin before the call has ended. */
 export function resultOrLate(
   service: Service,
   call: Call,
   during: During,
-): Promise<Result | LateBody> {
+): Promise<Result | { readonly late: Promise<string> }> {
   const { clock } = service;
   let timer: unknown, isOver = false;
   return new Promise((resolve, reject) => {
     const begin = (): void => {
-      const text = result.then(jsonText).catch((error) => {
+      const late = result.then(jsonText).catch((error) => {
         const { failure } = refusalOf(
           error,
           (hidden) => service.report(hidden, during),
         );
         return JSON.stringify({ failure } satisfies LateResult);
       });
-      resolve(new LateBody(text));
+      resolve({ late });
     };
     call.onOwed = (): void => {
       if (!isOver) timer ??= clock.setTimeout(begin, PROMPT_MS);
@@ -46,27 +45,4 @@ export function resultOrLate(
     });
     result.then(resolve, reject);
   });
-}
-
-export class LateBody implements Omit<Source, "drained"> {
-  readonly #text: Promise<string>;
-  #sink: BodySink | undefined;
-
-  constructor(text: Promise<string>) {
-    this.#text = text;
-  }
-
-  start(sink: BodySink): void {
-    this.#sink = sink;
-    // Some servers send no headers before the first byte of the body.
-    sink.write(" ");
-    void this.#text.then((text) => {
-      this.#sink?.write(text);
-      this.#sink?.end(false);
-    });
-  }
-
-  end(): void {
-    this.#sink = undefined;
-  }
 }

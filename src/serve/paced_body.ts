@@ -10,7 +10,7 @@ import { Refusal } from "./refusal.ts";
 import type { BodySink, Source } from "./transports.ts";
 
 /** A source never waits: it is to end when `write` returns false. */
-type Content = string | Omit<Source, "drained">;
+type Content = string | Promise<string> | Omit<Source, "drained">;
 
 /** @throws {Refusal} If the user must read earlier answers first. */
 export function checkUnread({ unread, limits }: Service, user: unknown): void {
@@ -44,9 +44,15 @@ export class PacedBody implements Source {
       this.#isComplete = true;
       this.#pump();
     };
-    if (typeof content !== "string") return content.start({ write, end });
-    write(content);
-    end();
+    const finish = (text: string): void => {
+      if (this.#sink) write(text);
+      end();
+    };
+    if (typeof content === "string") return finish(content);
+    if ("start" in content) return content.start({ write, end });
+    // Some servers send no headers before the first byte of the body.
+    write(" ");
+    void content.then(finish);
   }
 
   drained(): void {
@@ -63,7 +69,8 @@ export class PacedBody implements Source {
     for (const { length } of this.#pieces.splice(0)) {
       unread.add(this.#user, -length);
     }
-    if (typeof this.#content !== "string") this.#content.end();
+    const content = this.#content;
+    if (typeof content !== "string" && "end" in content) content.end();
   }
 
   /** Returns whether the response may grow further. */

@@ -31,16 +31,16 @@ export class SocketCredentials implements Credentials {
   #identifying: Promise<void> | undefined;
   #quietUntilMs = -Infinity;
 
-  /** `askClient` is missing if the client has no headers, or can't be asked. */
+  /** A client without headers is never asked for them. */
   constructor(
     session: Session,
     headers: unknown,
     requestWith: (headers: unknown) => Request,
-    askClient?: () => void,
+    askClient: () => void,
   ) {
     this.#session = session;
     this.#requestWith = requestWith;
-    this.#askClient = askClient;
+    this.#askClient = headers === undefined ? undefined : askClient;
     this.#latest = this.#applied = JSON.stringify(headers ?? null);
   }
 
@@ -96,12 +96,11 @@ export class SocketCredentials implements Credentials {
     const isAsked = this.#asked !== undefined;
     const { promise } = this.#asked ??= Promise.withResolvers();
     if (!isAsked) this.#askClient();
-    return await within(
-      this.#session.service.clock,
-      withinMs,
-      promise,
-      postponed,
-    ).then(() => true, () => false);
+    const { clock } = this.#session.service;
+    return await within(clock, withinMs, promise, postponed).then(
+      () => true,
+      () => false,
+    );
   }
 
   /** One after the other, so that older headers never replace newer ones. After a failure, all later calls fail. */

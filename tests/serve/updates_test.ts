@@ -87,7 +87,11 @@ Deno.test("a visitor who leaves at once causes no report of who is present", () 
     name: "room",
     reportPresent: (ids: unknown) => Promise.resolve(void reports.push(ids)),
   };
-  const visit = (id: string) => presences.visit(room, { id, fail() {} });
+  const visit = (id: string) => {
+    const visitor = { id, fail() {} },
+      reporter = presences.visit(room, visitor);
+    return { end: () => reporter.remove(visitor) };
+  };
   const ann = visit("ann");
   clock.advance(1);
   visit("bob").end();
