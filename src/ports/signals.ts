@@ -11,18 +11,13 @@ export type OperatorSignal = "SIGINT" | "SIGTERM" | "SIGHUP" | "SIGUSR2";
 
 /**
  * Calls a handler when its signal arrives. Returns a function that removes the handlers.
- *
- * If the platform lacks a signal, as Windows lacks SIGUSR2, `refused` is called with its name.
+ * It ignores a signal that the platform lacks, as Windows lacks SIGUSR2.
  */
 export function listenToSignals(
   handlers: { readonly [signal in OperatorSignal]?: () => void },
-  refused: (signal: OperatorSignal) => void = () => {},
 ): () => void {
   const all = Object.entries(handlers) as [OperatorSignal, () => void][];
   const known = all.filter(([signal]) => signal in constants.signals);
-  for (const [signal] of all) {
-    if (!(signal in constants.signals)) refused(signal);
-  }
   for (const [signal, handle] of known) process.on(signal, handle);
   return () => {
     for (const [signal, handle] of known) process.off(signal, handle);

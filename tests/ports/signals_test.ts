@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import process from "node:process";
 import {
   listenToSignals,
   type OperatorSignal,
@@ -24,11 +25,11 @@ Deno.test({
   end();
 });
 
-Deno.test("a signal that the platform lacks is reported by name", () => {
-  const refused: OperatorSignal[] = [];
+Deno.test("a signal that the platform lacks is ignored", () => {
   const handlers = { SIGLACKING: () => {} } as {
     readonly [signal in OperatorSignal]?: () => void;
   };
-  listenToSignals(handlers, (signal) => refused.push(signal))();
-  assert.deepEqual(refused as string[], ["SIGLACKING"]);
+  const end = listenToSignals(handlers);
+  assert.equal(process.listenerCount("SIGLACKING"), 0);
+  end();
 });
