@@ -6,8 +6,9 @@
  * @module
  */
 import { currentContext } from "../ports/async_context.ts";
+import { inTime } from "../ports/in_time.ts";
 import type { Clock } from "../ports/world.ts";
-import { Refusal, tooSlow, within } from "./refusal.ts";
+import { Refusal, tooSlow } from "./refusal.ts";
 import { isPromise } from "../api/validated.ts";
 
 /** A timeout is an overload if so many users have had late results. With fewer, the cause lies with those users. */
@@ -105,13 +106,13 @@ export class Admission {
       else this.#returned(user);
       return value;
     });
-    const giveUp = (): Refusal => {
+    const giveUp = (): never => {
       this.#timedOut();
       this.#slow.add(user);
-      return tooSlow(this.#name, this.#limitMs);
+      throw tooSlow(this.#name, this.#limitMs);
     };
     // A call that was given up frees its place, since it may never return.
-    return within(this.#clock, this.#limitMs, work, giveUp).finally(() => {
+    return inTime(this.#clock, this.#limitMs, work, giveUp).finally(() => {
       this.#running--;
       this.#admit();
     });

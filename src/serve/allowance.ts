@@ -70,11 +70,8 @@ export class Allowances {
       untilMs - BURST_MS > nowMs + WAIT_MS_MAX ||
       use.unanswered >= WINDOWS_MAX * unansweredEvents
     ) {
-      throw new Refusal(
-        "unavailable",
-        "This user has sent too many events",
-        429,
-      ).postponed();
+      const detail = "This user has sent too many events";
+      throw new Refusal("unavailable", detail, 429).with({ isPostponed: true });
     }
     use.unanswered++;
     use.busyUntilMs = untilMs;

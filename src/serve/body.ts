@@ -4,10 +4,11 @@
  * @module
  */
 import type { Taken } from "../ports/http/node_listener.ts";
+import { inTime } from "../ports/in_time.ts";
 import { readJson } from "../protocol/request_body.ts";
 import type { Service } from "./access.ts";
 import { checkWritable } from "./json.ts";
-import { Refusal, within } from "./refusal.ts";
+import { Refusal } from "./refusal.ts";
 
 /** A request as its server has passed it on. */
 export interface Arrival {
@@ -23,13 +24,11 @@ export async function bodyOf(
   arrival: Arrival,
   { clock, limits: { bodyBytes, bodyMs } }: Service,
 ): Promise<unknown> {
-  return await within(
-    clock,
-    bodyMs,
-    unread(arrival).then((request) => readJson(request, bodyBytes)),
-    () =>
-      new Refusal("timeout", `The body didn't arrive within ${bodyMs} ms`, 408),
-  );
+  const body = unread(arrival).then((request) => readJson(request, bodyBytes));
+  return await inTime(clock, bodyMs, body, () => {
+    const detail = `The body didn't arrive within ${bodyMs} ms`;
+    throw new Refusal("timeout", detail, 408);
+  });
 }
 
 /** The body that has yet to be read, or a copy of what middleware has kept. */

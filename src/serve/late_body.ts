@@ -8,7 +8,7 @@ import type { LateResult, Result } from "../protocol/served.ts";
 import type { Service } from "./access.ts";
 import type { Call, calls } from "./call.ts";
 import { jsonText } from "./json.ts";
-import { refusalOf } from "./refusal.ts";
+import { reported } from "./refusal.ts";
 
 /** A reply that comes within this time gets an ordinary response, whose status tells a failure; in ms. */
 const PROMPT_MS = 50;
@@ -28,10 +28,7 @@ export function resultOrLate(
   return new Promise((resolve, reject) => {
     const begin = (): void => {
       const late = result.then(jsonText).catch((error) => {
-        const { failure } = refusalOf(
-          error,
-          (hidden) => service.report(hidden, during),
-        );
+        const { failure } = reported(service, error, during);
         return JSON.stringify({ failure } satisfies LateResult);
       });
       resolve({ late });

@@ -16,7 +16,7 @@ type Content = string | Promise<string> | Omit<Source, "drained">;
 export function checkUnread({ unread, limits }: Service, user: unknown): void {
   if (unread.of(user) <= limits.unreadBytes) return;
   const detail = "This user has too many unread answers (limits.unreadBytes)";
-  throw new Refusal("unavailable", detail, 429).postponed();
+  throw new Refusal("unavailable", detail, 429).with({ isPostponed: true });
 }
 
 export class PacedBody implements Source {

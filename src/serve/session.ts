@@ -9,7 +9,7 @@ import { AgeMap } from "../protocol/general/age_map.ts";
 import { KEEP_ALIVE_MS, SILENCE_MS } from "../protocol/served.ts";
 import { idOf, type Login, type Service } from "./access.ts";
 import { joinReauthorizations } from "./reauthorize.ts";
-import { Refusal, refusalOf } from "./refusal.ts";
+import { Refusal, reported } from "./refusal.ts";
 import { Tally } from "./tally.ts";
 
 /** Heartbeats leave at multiples of this time, in ms, so that the process wakes once for many sessions. */
@@ -245,11 +245,7 @@ export class Session {
 
   /** Reports an error that no call has caused, unless it is only a refusal. */
   report(error: unknown): void {
-    refusalOf(
-      error,
-      (hidden) =>
-        this.service.report(hidden, { operation: this.transport.name }),
-    );
+    reported(this.service, error, { operation: this.transport.name });
   }
 
   /** Makes every transition. Only tests use it from outside. */

@@ -4,8 +4,9 @@
  *
  * @module
  */
+import { inTime } from "../ports/in_time.ts";
 import type { Credentials } from "./access.ts";
-import { Refusal, within } from "./refusal.ts";
+import { Refusal } from "./refusal.ts";
 import type { Session } from "./session.ts";
 
 /** After a refresh that has brought the same headers, refusals cause no other for this time, in ms. */
@@ -97,10 +98,7 @@ export class SocketCredentials implements Credentials {
     const { promise } = this.#asked ??= Promise.withResolvers();
     if (!isAsked) this.#askClient();
     const { clock } = this.#session.service;
-    return await within(clock, withinMs, promise, postponed).then(
-      () => true,
-      () => false,
-    );
+    return await inTime(clock, withinMs, promise.then(() => true), () => false);
   }
 
   /** One after the other, so that older headers never replace newer ones. After a failure, all later calls fail. */
@@ -132,5 +130,5 @@ export class SocketCredentials implements Credentials {
 
 function postponed(): Refusal {
   return new Refusal("unavailable", "The socket has no current credentials")
-    .postponed();
+    .with({ isPostponed: true });
 }

@@ -16,7 +16,6 @@ import { Feeds } from "../../src/serve/feeds.ts";
 import { freeze, jsonOf } from "../../src/serve/json.ts";
 import { resolve } from "../../src/serve/options.ts";
 import { Presences } from "../../src/serve/presence.ts";
-import { returned } from "../../src/serve/refusal.ts";
 import { actorIn } from "../../src/serve/report.ts";
 import { Sessions } from "../../src/serve/session.ts";
 import { VirtualClock } from "../../src/sim/clock.ts";
@@ -77,7 +76,6 @@ Deno.test("a feed ends with its last follower, during an update or a pause, and 
 
 Deno.test("what needs no wait gets no timer", () => {
   const clock = new VirtualClock();
-  assert.equal(returned({ clock, limits }, "authorize", true), true);
   assert.equal(new Allowances(clock, limits).until(clock.nowMs()), undefined);
   assert.equal(new Beats(clock, limits.updateMs).join("room/1"), undefined);
   assert.equal(clock.timersWaiting, 0);
