@@ -6,7 +6,7 @@
 import type { NodeEvent } from "../api/events.ts";
 import type { TimerStep } from "../otp/mod.ts";
 import { ActorLabels, namedHistogramsMax } from "./actor_labels.ts";
-import { Counter, type Family, Histogram } from "./registry.ts";
+import { Counter, counter, type Family, Histogram } from "./registry.ts";
 import type { DurableCounters } from "./durable_counters.ts";
 import { KeyedCounters } from "./keyed_counters.ts";
 
@@ -102,16 +102,12 @@ export class NodeCounters {
       ...this.histograms,
       ...this.durable.families(),
       ...this.keyed.families(),
-      {
-        name: "rookery_spawned_asks_total",
-        help: "Requests to spawned actors and groups.",
-        type: "counter",
-        labels: ["outcome"],
-        samples: Object.entries(this.asks()).map(([outcome, value]) => ({
-          labels: [outcome],
-          value,
-        })),
-      },
+      counter(
+        "rookery_spawned_asks_total",
+        "Requests to spawned actors and groups.",
+        ["outcome"],
+        Object.entries(this.asks()),
+      ),
     ];
   }
 

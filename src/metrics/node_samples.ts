@@ -12,9 +12,14 @@ import {
   membersOf,
   pathOf,
 } from "../otp/mod.ts";
-import { getOrInsert } from "../wire/built_ins.ts";
 import { ActorLabels, isProgram } from "./actor_labels.ts";
-import type { Cell, Family, Sample } from "./registry.ts";
+import {
+  counter,
+  type Family,
+  gauge,
+  type Reading,
+  type Sample,
+} from "./registry.ts";
 
 const memberStates = ["reachable", "quarantine", "unreachable", "dropped"];
 
@@ -40,8 +45,8 @@ export interface Backlog {
 export function backlogFamilies(
   backlogs: readonly Backlog[],
 ): readonly Family[] {
-  const samples = (key: Exclude<keyof Backlog, "overlay">): Sample[] =>
-    backlogs.map((each) => ({ labels: [each.overlay], value: each[key] }));
+  const samples = (key: Exclude<keyof Backlog, "overlay">): Reading[] =>
+    backlogs.map((each) => [each.overlay, each[key]]);
   return [
     gauge(
       "rookery_overlay_backlog_events",
@@ -61,13 +66,12 @@ export function backlogFamilies(
       ["overlay"],
       samples("unread"),
     ),
-    {
-      name: "rookery_overlay_retransmissions_total",
-      help: "Segments and envelopes that were sent again.",
-      type: "counter",
-      labels: ["overlay"],
-      samples: samples("retransmissions"),
-    },
+    counter(
+      "rookery_overlay_retransmissions_total",
+      "Segments and envelopes that were sent again.",
+      ["overlay"],
+      samples("retransmissions"),
+    ),
   ];
 }
 
@@ -79,10 +83,14 @@ export function sampledFamilies(
   const actors = actorsUnder(root);
   const pools = actors.filter(isPool);
   const overlays = node.overlays.names();
+  const members = overlays.flatMap((name) =>
+    node.overlays.members(name).map((it): Reading => [name, it.state, 1])
+  );
+  const connections = node.nodes().map((it): Reading => [it.direction, 1]);
   return [
-    gauge("rookery_actors", "Actors, without members of pools.", [], [
-      { labels: [], value: actors.length },
-    ]),
+    gauge("rookery_actors", "Actors, without members of pools.", [], [[
+      actors.length,
+    ]]),
     gauge(
       "rookery_pool_members",
       "Actors in each pool.",
@@ -93,29 +101,22 @@ export function sampledFamilies(
       "rookery_peers",
       "Discovered peers, by state.",
       ["topology", "state"],
-      counted(
-        node.peers().map(({ topology, state }) => [topology, state]),
-        pairs(node.topologies.names(), ["alive", "silent"]),
-      ),
+      [
+        ...zeros(node.topologies.names(), ["alive", "silent"]),
+        ...node.peers().map((it): Reading => [it.topology, it.state, 1]),
+      ],
     ),
     gauge(
       "rookery_members",
       "Members of overlays, by state.",
       ["overlay", "state"],
-      counted(
-        overlays.flatMap((overlay) =>
-          node.overlays.members(overlay).map(({ state }) => [overlay, state])
-        ),
-        pairs(overlays, memberStates),
-      ),
+      [...zeros(overlays, memberStates), ...members],
     ),
     gauge(
       "rookery_connections",
       "Connections to other nodes, by direction.",
       ["direction"],
-      counted(node.nodes().map(({ direction }) => [direction]), [["in"], [
-        "out",
-      ]]),
+      [["in", 0], ["out", 0], ...connections],
     ),
     gauge(
       "rookery_mailbox_events",
@@ -123,76 +124,44 @@ export function sampledFamilies(
       ["actor"],
       byActor(actors.filter((ref) => mailboxDepth(ref) > 0), mailboxDepth),
     ),
-    {
-      name: "rookery_dropped_total",
-      help:
-        "Messages and datagrams dropped because they expired, had no receiver or exceeded a limit. Pools and sockets start at zero after a restart.",
-      type: "counter",
-      labels: ["actor", "reason"],
-      samples: [
-        ...poolDrops(pools),
+    counter(
+      "rookery_dropped_total",
+      "Messages and datagrams dropped because they expired, had no receiver or exceeded a limit. Pools and sockets start at zero after a restart.",
+      ["actor", "reason"],
+      [
+        ...["full", "missed"].flatMap((why) =>
+          byActor(pools, (ref) => ref.getSnapshot().dropped[why], why)
+        ),
         ...socketDrops(actors),
-        ...outside.map(({ place, reason, count }) => ({
-          labels: [place, reason],
-          value: count,
-        })),
+        ...outside.map((it): Reading => [it.place, it.reason, it.count]),
       ],
-    },
-    {
-      name: "rookery_events_dropped_total",
-      help: "Events of the node that slow listeners missed.",
-      type: "counter",
-      labels: [],
-      samples: [{ labels: [], value: node.events.dropped }],
-    },
+    ),
+    counter(
+      "rookery_events_dropped_total",
+      "Events of the node that slow listeners missed.",
+      [],
+      [[node.events.dropped]],
+    ),
   ];
-}
-
-export function gauge(
-  name: string,
-  help: string,
-  labels: readonly string[],
-  samples: Iterable<Sample>,
-): Family {
-  return { name, help, type: "gauge", labels, samples };
 }
 
 type Labels = Sample["labels"];
 
-/** How often each series occurs. The `expected` ones are 0 if they don't, since no alert matches a missing series. */
-export function counted(
-  occurrences: readonly Labels[],
-  expected: readonly Labels[],
-): readonly Sample[] {
-  return summed([
-    ...expected.map((labels) => ({ labels, value: 0 })),
-    ...occurrences.map((labels) => ({ labels, value: 1 })),
-  ]);
+/** A reading of 0 for each combination of two labels, since no alert matches a missing series. */
+export function zeros(firsts: Labels, seconds: Labels): readonly Reading[] {
+  return firsts.flatMap((first) =>
+    seconds.map((second): Reading => [first, second, 0])
+  );
 }
 
-/** All combinations of the values of two labels. */
-export function pairs(firsts: Labels, seconds: Labels): readonly Labels[] {
-  return firsts.flatMap((first) => seconds.map((second) => [first, second]));
-}
-
-export function summed(samples: readonly Sample[]): readonly Sample[] {
-  const sums = new Map<string, Cell>();
-  for (const { labels, value } of samples) {
-    const zero = (): Cell => ({ labels, value: 0 });
-    getOrInsert(sums, labels.join("\0"), zero).value += value;
-  }
-  return [...sums.values()];
-}
-
+/** `more` has the labels after that of the actor. */
 function byActor(
   actors: readonly AnyRef[],
   valueOf: (ref: AnyRef) => number,
-): readonly Sample[] {
+  ...more: Labels
+): readonly Reading[] {
   const names = new ActorLabels();
-  return summed(actors.map((ref) => ({
-    labels: names.of(pathOf(ref)),
-    value: valueOf(ref),
-  })));
+  return actors.map((ref) => [...names.of(pathOf(ref)), ...more, valueOf(ref)]);
 }
 
 /** `root` and its descendants, without members of pools. */
@@ -210,20 +179,12 @@ function isPool(ref: AnyRef): boolean {
   return ref.getSnapshot()?.dropped !== undefined && kindOf(ref) === "pool";
 }
 
-function poolDrops(pools: readonly AnyRef[]): readonly Sample[] {
-  return ["full", "missed"].flatMap((reason) =>
-    byActor(pools, (ref) => ref.getSnapshot().dropped[reason])
-      .map(({ labels, value }) => ({ labels: [...labels, reason], value }))
-  );
-}
-
 /** Never reads the context of a program's actor. */
-function socketDrops(actors: readonly AnyRef[]): readonly Sample[] {
-  return actors.flatMap((ref) => {
+function socketDrops(actors: readonly AnyRef[]): readonly Reading[] {
+  return actors.flatMap((ref): Reading[] => {
     const path = pathOf(ref);
     if (isProgram(path)) return [];
     const value: unknown = ref.getSnapshot()?.context?.dropped;
-    if (typeof value !== "number") return [];
-    return [{ labels: [path, "datagrams"], value }];
+    return typeof value === "number" ? [[path, "datagrams", value]] : [];
   });
 }

@@ -6,18 +6,16 @@
 import type { Detectors } from "../problems/detectors/mod.ts";
 import { kinds } from "../problems/kinds.ts";
 import { ActorLabels } from "./actor_labels.ts";
-import { gauge, summed } from "./node_samples.ts";
-import type { Family } from "./registry.ts";
+import { type Family, gauge, type Reading } from "./registry.ts";
 
 export function problemFamilies(detectors: Detectors): readonly Family[] {
   const found = Map.groupBy(detectors.list(), (it) => it.kind + it.severity);
   // Each series always exists, so that it falls to 0.
   const samples = Object.entries(kinds).flatMap(([kind, rules]) => {
     const canPage = rules.criticalAfterMs < Infinity;
-    return (canPage ? ["warning", "critical"] : ["warning"]).map((level) => ({
-      labels: [kind, level],
-      value: found.get(kind + level)?.length ?? 0,
-    }));
+    return (canPage ? ["warning", "critical"] : ["warning"]).map((
+      level,
+    ): Reading => [kind, level, found.get(kind + level)?.length ?? 0]);
   });
   const help = "Current problems, which GET /v1/problems explains.";
   return [
@@ -36,11 +34,10 @@ export function problemFamilies(detectors: Detectors): readonly Family[] {
 
 function postponedFamily({ stalls }: Detectors): Family {
   const names = new ActorLabels();
-  const samples = stalls.list().map(({ actor, count }) => ({
-    labels: names.of(`actors/${actor.split("/")[0]}`),
-    value: count,
-  }));
+  const samples = stalls.list().map((
+    { actor, count },
+  ): Reading => [...names.of(`actors/${actor.split("/")[0]}`), count]);
   const help =
     "Events that wait because of postpone, for each named actor or type that has any.";
-  return gauge("rookery_postponed_events", help, ["actor"], summed(samples));
+  return gauge("rookery_postponed_events", help, ["actor"], samples);
 }

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { getOrInsert } from "../wire/built_ins.ts";
 
 /** Most series of a metric. A large node has a few hundred. */
 export const seriesMax = 1_024;
@@ -41,12 +42,12 @@ export interface Cell {
   value: number;
 }
 
-export class Counter implements Family {
+/** A metric whose series live in memory. */
+abstract class Metric<Series extends Cell> {
   readonly name: string;
   readonly help: string;
   readonly labels: readonly string[];
-  readonly type = "counter";
-  readonly #cells = new Map<string, Cell>();
+  protected readonly cells: Map<string, Series> = new Map();
 
   constructor({ name, help, labels }: Description) {
     this.name = name;
@@ -54,18 +55,33 @@ export class Counter implements Family {
     this.labels = labels;
   }
 
+  /** The series with these labels, or the one for the excess over {@linkcode seriesMax}. */
+  cell(labels: readonly string[]): Series {
+    const known = this.cells.get(labels.join("\0"));
+    if (known) return known;
+    const own = this.cells.size < seriesMax
+      ? [...labels]
+      : labels.map(() => "other");
+    return getOrInsert(this.cells, own.join("\0"), () => this.create(own));
+  }
+
+  protected abstract create(labels: readonly string[]): Series;
+}
+
+export class Counter extends Metric<Cell> implements Family {
+  readonly type = "counter";
+
   /** @param count Must not be negative. */
   add(labels: readonly string[], count = 1): void {
     this.cell(labels).value += count;
   }
 
-  /** The series with these labels, or the one for the excess over {@linkcode seriesMax}. */
-  cell(labels: readonly string[]): Cell {
-    return cellOf(this.#cells, labels, (own) => ({ labels: own, value: 0 }));
+  get samples(): Iterable<Sample> {
+    return this.cells.values();
   }
 
-  get samples(): Iterable<Sample> {
-    return this.#cells.values();
+  protected create(labels: readonly string[]): Cell {
+    return { labels, value: 0 };
   }
 }
 
@@ -80,20 +96,10 @@ interface Spread extends Cell {
 }
 
 /** Counts durations by label and length. */
-export class Histogram implements Family {
-  readonly name: string;
-  readonly help: string;
-  readonly labels: readonly string[];
+export class Histogram extends Metric<Spread> implements Family {
   readonly type = "histogram";
   /** Called for each duration, for an exporter. */
   observed: ((labels: readonly string[], seconds: number) => void) | undefined;
-  readonly #spreads = new Map<string, Spread>();
-
-  constructor({ name, help, labels }: Description) {
-    this.name = name;
-    this.help = help;
-    this.labels = labels;
-  }
 
   observe(labels: readonly string[], seconds: number): void {
     this.series(labels)(seconds);
@@ -101,10 +107,7 @@ export class Histogram implements Family {
 
   /** Returns `observe` for one series, which frequent callers can use without a lookup. */
   series(labels: readonly string[]): (seconds: number) => void {
-    const spread = cellOf(this.#spreads, labels, (own) => {
-      const counts = new Array<number>(durationBounds.length + 1).fill(0);
-      return { labels: own, value: 0, counts };
-    });
+    const spread = this.cell(labels);
     return (seconds) => {
       const at = durationBounds.findIndex((bound) => seconds <= bound);
       spread.counts[at < 0 ? durationBounds.length : at]!++;
@@ -114,30 +117,41 @@ export class Histogram implements Family {
   }
 
   get samples(): Iterable<Sample> {
-    return [...this.#spreads.values()].map(({ labels, value, counts }) => {
+    return [...this.cells.values()].map(({ labels, value, counts }) => {
       let sum = 0;
       const buckets = counts.map((count) => sum += count);
       return { labels, value, buckets, bounds: durationBounds };
     });
   }
+
+  protected create(labels: readonly string[]): Spread {
+    const counts = new Array<number>(durationBounds.length + 1).fill(0);
+    return { labels, value: 0, counts };
+  }
 }
 
-function cellOf<C extends Cell>(
-  cells: Map<string, C>,
+/** The values of the labels, and then a number. Readings with the same labels are added up. */
+export type Reading = readonly [...labels: string[], value: number];
+
+/** Makes a metric from values that were read just now. */
+type Sampled = (
+  name: string,
+  help: string,
   labels: readonly string[],
-  create: (labels: readonly string[]) => C,
-): C {
-  const key = labels.join("\0");
-  const known = cells.get(key);
-  if (known) return known;
-  if (cells.size < seriesMax) {
-    const cell = create([...labels]);
-    cells.set(key, cell);
-    return cell;
-  }
-  const others = labels.map(() => "other");
-  const othersKey = others.join("\0");
-  const cell = cells.get(othersKey) ?? create(others);
-  cells.set(othersKey, cell);
-  return cell;
+  readings: Iterable<Reading>,
+) => Family;
+
+export const gauge: Sampled = sampled("gauge");
+export const counter: Sampled = sampled("counter");
+
+function sampled(type: Family["type"]): Sampled {
+  return (name, help, labels, readings) => {
+    const sums = new Map<string, Cell>();
+    for (const reading of readings) {
+      const own = reading.slice(0, -1) as string[];
+      const zero = (): Cell => ({ labels: own, value: 0 });
+      getOrInsert(sums, own.join("\0"), zero).value += reading.at(-1) as number;
+    }
+    return { name, help, type, labels, samples: [...sums.values()] };
+  };
 }

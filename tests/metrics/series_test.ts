@@ -3,8 +3,12 @@ import assert from "node:assert/strict";
 import { metrics } from "@opentelemetry/api";
 import { createMachine, fromTransition } from "xstate";
 import { exportMetrics } from "../../src/metrics/open_telemetry.ts";
-import { gauge } from "../../src/metrics/node_samples.ts";
-import { Histogram, seriesMax } from "../../src/metrics/registry.ts";
+import {
+  gauge,
+  Histogram,
+  type Reading,
+  seriesMax,
+} from "../../src/metrics/registry.ts";
 import { pool } from "../../src/otp/mod.ts";
 import { group, start } from "../node/nodes.ts";
 
@@ -178,7 +182,7 @@ Deno.test("OpenTelemetry gets a gauge of seconds with its suffix, and 0 for a se
     createObservableGauge: (name: string) => name,
     addBatchObservableCallback: (given: typeof collect) => collect = given,
   };
-  let samples = [{ labels: ["room"], value: 7 }];
+  let samples: Reading[] = [["room", 7]];
   const key = Symbol.for("opentelemetry.js.api.1");
   metrics.setGlobalMeterProvider({ getMeter: () => meter as never });
   try {
