@@ -105,3 +105,12 @@ export function jsonResponse(
   const headers = { "content-type": "application/json", ...more };
   return Response.json(body, { status, headers });
 }
+
+/** The `answers` of a route that has only one, with a JSON body. */
+export function answer(
+  status: number,
+  description: string,
+  schema: Schema,
+): Route["answers"] {
+  return { [status]: { description, schema } };
+}

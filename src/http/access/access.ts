@@ -47,10 +47,8 @@ export class Access {
     if (principal && isAllowed(principal, scope, overlay)) return principal;
     this.#requireUser(scope);
     if (principal && tag !== "gossiperl") {
-      throw new Problem(
-        403,
-        `A ${titleOf(principal)} is not allowed to do this`,
-      );
+      const title = titles[principal.kind] ?? principal.kind;
+      throw new Problem(403, `A ${title} is not allowed to do this`);
     }
     throw unauthorized("Log in as a user who is allowed to do this");
   }
@@ -139,16 +137,10 @@ function isAllowed(
   }
 }
 
-function titleOf({ kind }: Principal): string {
-  switch (kind) {
-    case "overlay":
-      return "overlay's token";
-    case "reader":
-      return "read token";
-    default:
-      return kind;
-  }
-}
+const titles: Partial<Record<Principal["kind"], string>> = {
+  overlay: "overlay's token",
+  reader: "read token",
+};
 
 function unauthorized(detail: string): Problem {
   return new Problem(401, detail, {

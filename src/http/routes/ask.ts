@@ -17,7 +17,13 @@ import { Problem } from "../../protocol/problem_document.ts";
 import { largeBodyBytesMax } from "../../protocol/request_body.ts";
 import { jsonOfValue } from "../bodies/value_json.ts";
 import type { RestHost } from "../host.ts";
-import { type Call, jsonResponse, type Route, route } from "../route.ts";
+import {
+  answer,
+  type Call,
+  jsonResponse,
+  type Route,
+  route,
+} from "../route.ts";
 import { waitingJson } from "../bodies/waiting_json.ts";
 import { tracing } from "../../protocol/tracing.ts";
 
@@ -158,13 +164,11 @@ function routesTo({ kind, title, find }: Recipients): readonly Route[] {
       path: `/v1/${kind}s/:name/ask`,
       operation: `ask_${kind}`,
       summary: `Sends an event to ${title}, and waits for the reply.`,
-      answers: {
-        200: {
-          description:
-            "The reply, or the actor's new snapshot if that event has none.",
-          schema: v.unknown(),
-        },
-      },
+      answers: answer(
+        200,
+        "The reply, or the actor's new snapshot if that event has none.",
+        v.unknown(),
+      ),
       refusals,
       async handle(call) {
         const reply = await refusing(

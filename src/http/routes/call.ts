@@ -8,7 +8,7 @@ import * as v from "valibot";
 import { ActorError, type ActorErrorCode } from "../../api/erlang.ts";
 import { largeBodyBytesMax } from "../../protocol/request_body.ts";
 import { type Encodable, format, type Term } from "../../wire/etf/mod.ts";
-import { type Call, type Route, route } from "../route.ts";
+import { answer, type Call, type Route, route } from "../route.ts";
 import * as schemas from "../bodies/schemas.ts";
 import { jsonOfTerm } from "../bodies/term_json.ts";
 
@@ -26,9 +26,7 @@ export const callRoute: Route = route({
       "The request. Strings become binaries, objects become maps with binary keys.",
     ),
   ),
-  answers: {
-    200: { description: "The actor replied.", schema: schemas.actorReply },
-  },
+  answers: answer(200, "The actor replied.", schemas.actorReply),
   refusals: {
     404: "The actor doesn't exist.",
     409:

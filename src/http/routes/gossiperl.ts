@@ -14,7 +14,7 @@ import {
   overlayReply,
   overlaySettings,
 } from "../bodies/overlay_replies.ts";
-import { jsonResponse, type Route, route } from "../route.ts";
+import { answer, jsonResponse, type Route, route } from "../route.ts";
 import * as schemas from "../bodies/schemas.ts";
 
 const windows = Object.keys(statisticsWindows).join(", ");
@@ -71,12 +71,11 @@ export const reconfigureOverlay: Route = route({
   bodyBytesMax: largeBodyBytesMax,
   body: overlaySettings,
   document: overlayDocument,
-  answers: {
-    200: {
-      description: "The settings are applied.",
-      schema: schemas.overlayReconfigured,
-    },
-  },
+  answers: answer(
+    200,
+    "The settings are applied.",
+    schemas.overlayReconfigured,
+  ),
   refusals: badSettings,
   async handle({ host, body, timestamp, overlay }) {
     // The whole answer of a GET may come back.
@@ -93,12 +92,7 @@ export const removeOverlay: Route = route({
   operation: "remove_overlay",
   summary: "Leaves an overlay and stops it.",
   scope: "overlay",
-  answers: {
-    202: {
-      description: "The overlay was removed.",
-      schema: schemas.overlayRemoved,
-    },
-  },
+  answers: answer(202, "The overlay was removed.", schemas.overlayRemoved),
   async handle({ host, timestamp, overlay }) {
     await host.overlays.remove(overlay);
     const overlays = host.overlays.names();
@@ -112,9 +106,7 @@ export const configuration: Route = route({
   operation: "configuration",
   summary: "Returns the settings of an overlay.",
   scope: "overlay",
-  answers: {
-    200: { description: "The settings.", schema: schemas.configuration },
-  },
+  answers: answer(200, "The settings.", schemas.configuration),
   handle: (call) => overlayReply(call, "configuration"),
 });
 
@@ -124,7 +116,7 @@ export const membership: Route = route({
   operation: "membership",
   summary: "Lists the members of an overlay.",
   scope: "overlay",
-  answers: { 200: { description: "The members.", schema: schemas.membership } },
+  answers: answer(200, "The members.", schemas.membership),
   handle: (call) => overlayReply(call, "membership"),
 });
 
@@ -134,9 +126,7 @@ export const subscriptions: Route = route({
   operation: "subscriptions",
   summary: "Lists the subscriptions of an overlay.",
   scope: "overlay",
-  answers: {
-    200: { description: "The subscriptions.", schema: schemas.subscriptions },
-  },
+  answers: answer(200, "The subscriptions.", schemas.subscriptions),
   handle: (call) => overlayReply(call, "subscriptions"),
 });
 
@@ -147,9 +137,7 @@ export const gossiperlRoutes: readonly Route[] = [
     operation: "overlays",
     summary: "Lists the names of all overlays.",
     scope: "rest_user",
-    answers: {
-      200: { description: "The names.", schema: schemas.overlayNames },
-    },
+    answers: answer(200, "The names.", schemas.overlayNames),
     handle: ({ host, timestamp }) => {
       const overlays = host.overlays.names();
       return { overlays, operation: "overlays", timestamp };
@@ -165,12 +153,11 @@ export const gossiperlRoutes: readonly Route[] = [
     scope: "overlay",
     bodyBytesMax: largeBodyBytesMax,
     body: v.pipe(v.unknown(), v.description("The new value.")),
-    answers: {
-      202: {
-        description: "The setting is applied.",
-        schema: schemas.propertyReconfigured,
-      },
-    },
+    answers: answer(
+      202,
+      "The setting is applied.",
+      schemas.propertyReconfigured,
+    ),
     refusals: badSettings,
     async handle({ host, params, body, timestamp, overlay }) {
       const property = params["setting"]!;
@@ -191,9 +178,7 @@ export const gossiperlRoutes: readonly Route[] = [
     summary:
       `Returns traffic statistics of an overlay for one of these windows: ${windows}.`,
     scope: "overlay",
-    answers: {
-      200: { description: "The statistics.", schema: schemas.statisticsAnswer },
-    },
+    answers: answer(200, "The statistics.", schemas.statisticsAnswer),
     refusals: { 412: "The window is unknown." },
     handle({ parts: { meter }, params, overlay }) {
       const body = meter.statistics(overlay, params["window"]!);
@@ -209,9 +194,7 @@ export const gossiperlRoutes: readonly Route[] = [
     scope: "overlay",
     bodyBytesMax: largeBodyBytesMax,
     body: digestBody,
-    answers: {
-      202: { description: "The digest was sent.", schema: schemas.digestSent },
-    },
+    answers: answer(202, "The digest was sent.", schemas.digestSent),
     refusals: {
       409: "The digest is invalid, or too large for a datagram.",
       503: "The overlay's socket is not open.",

@@ -4,7 +4,7 @@
  * @module
  */
 import { settingsProblem } from "../bodies/problem.ts";
-import { jsonResponse, type Route, route } from "../route.ts";
+import { answer, jsonResponse, type Route, route } from "../route.ts";
 import * as schemas from "../bodies/schemas.ts";
 
 export const superuserRoutes: readonly Route[] = [
@@ -14,7 +14,7 @@ export const superuserRoutes: readonly Route[] = [
     operation: "tokens",
     summary: "Lists the tokens of all overlays.",
     scope: "superuser",
-    answers: { 200: { description: "The tokens.", schema: schemas.tokens } },
+    answers: answer(200, "The tokens.", schemas.tokens),
     handle: ({ tokens, timestamp }) => ({
       tokens: tokens.all().map((entry) => Object.fromEntries([entry])),
       operation: "tokens",

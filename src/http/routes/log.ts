@@ -6,7 +6,7 @@
 import { Problem } from "../../protocol/problem_document.ts";
 import { logLevelsSchema } from "../../protocol/settings/logging.ts";
 import type { LogControl, RestParts } from "../host.ts";
-import { type Route, route } from "../route.ts";
+import { answer, type Route, route } from "../route.ts";
 import * as schemas from "../bodies/schemas.ts";
 
 const noLog = { 404: "The program around this node has no log." };
@@ -18,9 +18,7 @@ export const logRoutes: readonly Route[] = [
     operation: "log_levels",
     summary: "Returns the log level of each actor.",
     scope: "superuser",
-    answers: {
-      200: { description: "The log levels.", schema: schemas.logLevels },
-    },
+    answers: answer(200, "The log levels.", schemas.logLevels),
     refusals: noLog,
     handle: ({ parts }) => controlOf(parts).levels(),
   }),
@@ -32,9 +30,7 @@ export const logRoutes: readonly Route[] = [
       "Replaces all log levels, and turns the log on if it was off. The change lasts until the node stops, or its settings file is read again with other log settings.",
     scope: "superuser",
     body: logLevelsSchema,
-    answers: {
-      200: { description: "The log levels.", schema: schemas.logLevels },
-    },
+    answers: answer(200, "The log levels.", schemas.logLevels),
     refusals: {
       ...noLog,
       409: "A level is unknown, or there are too many.",

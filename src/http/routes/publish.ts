@@ -9,7 +9,7 @@ import { Problem } from "../../protocol/problem_document.ts";
 import { largeBodyBytesMax } from "../../protocol/request_body.ts";
 import { eventBody, eventDocument, publish } from "../bodies/digest.ts";
 import * as schemas from "../bodies/schemas.ts";
-import { type Call, type Route, route } from "../route.ts";
+import { answer, type Call, type Route, route } from "../route.ts";
 
 /** Longest wait for slow subscribers, in ms. The CLI gives up on a request after 15 s. */
 const waitMsMax = 10_000;
@@ -28,9 +28,7 @@ export const publishRoute: Route = route({
     description:
       "`true` waits up to 10 s for the subscribers, and adds `pending` and `dropped` to the response.",
   }],
-  answers: {
-    202: { description: "The event was sent.", schema: schemas.published },
-  },
+  answers: answer(202, "The event was sent.", schemas.published),
   refusals: {
     409: "The event is invalid or too large.",
     503: "Too many events wait, or the overlay's socket is not open.",
