@@ -110,16 +110,13 @@ function* scalarsOf(
   text: string,
   path: readonly string[],
 ): Generator<Scalar, void, void> {
-  const { type, children = [], offset, length, value } = node;
-  if (type === "object") {
-    for (const [name, inner] of propertiesOf(node)) {
-      yield* scalarsOf(inner, text, [...path, name.value]);
-    }
-  } else if (type === "array") {
-    for (const [index, inner] of children.entries()) {
-      yield* scalarsOf(inner, text, [...path, String(index)]);
-    }
-  } else yield { path, value, written: text.slice(offset, offset + length) };
+  const { children, offset, length, value } = node;
+  if (!children) {
+    yield { path, value, written: text.slice(offset, offset + length) };
+  }
+  for (const { name, inner } of partsOf(node)) {
+    yield* scalarsOf(inner, text, [...path, name]);
+  }
 }
 
 /** What people write in place of JSON, by the character at a parser's error. */
@@ -178,61 +175,48 @@ function offsetTooDeep(text: string, depthMax: number): number | undefined {
 
 /** Replaces the parser's function, which lets `__proto__` set the prototype. */
 function valueOf(node: Node): unknown {
-  const { type, children = [] } = node;
-  if (type === "array") return children.map(valueOf);
-  if (type !== "object") return node.value;
+  if (node.type !== "object") return node.children?.map(valueOf) ?? node.value;
   return Object.fromEntries(
-    propertiesOf(node).map(([name, value]) => [name.value, valueOf(value)]),
+    partsOf(node).map(({ name, inner }) => [name, valueOf(inner)]),
   );
 }
 
 function namesTwice(node: Node, placeAt: PlaceAt): readonly Problem[] {
-  const { type, children = [] } = node;
-  const inner = type === "object"
-    ? propertiesOf(node).map(([, value]) => value)
-    : type === "array"
-    ? children
-    : [];
-  const seen = new Set<string>();
-  const own = type !== "object" ? [] : propertiesOf(node).flatMap(([name]) => {
-    const isTwice = seen.has(name.value);
-    seen.add(name.value);
-    const shown = printable(String(name.value)).slice(0, 80);
-    return isTwice
-      ? [{
-        ...placeAt(name.offset),
-        message: `${shown}: duplicate name`,
-      }]
-      : [];
-  });
-  return [...own, ...inner.flatMap((each) => namesTwice(each, placeAt))]
+  const parts = partsOf(node), seen = new Set<string>();
+  const own = parts.filter(({ name }) => seen.has(name) || !seen.add(name))
+    .map(({ name, offset }) => ({
+      ...placeAt(offset),
+      message: `${printable(name).slice(0, 80)}: duplicate name`,
+    }));
+  return [...own, ...parts.flatMap(({ inner }) => namesTwice(inner, placeAt))]
     .slice(0, problemsMax);
 }
 
 /** The position of the value, or of the innermost existing part that would contain it. */
 function offsetOf(root: Node, path: readonly string[]): number {
-  let node = root;
-  let offset = root.offset;
+  let part: Part = { name: "", offset: root.offset, inner: root };
   for (const step of path) {
-    if (node.type === "array") {
-      const item = node.children?.[Number(step)];
-      if (!item) return offset;
-      ({ offset } = node = item);
-      continue;
-    }
-    const property = node.type === "object"
-      ? propertiesOf(node).find(([name]) => name.value === step)
-      : undefined;
-    if (!property) return offset;
-    const [name, value] = property;
-    node = value;
-    offset = name.offset;
+    const next = partsOf(part.inner).find(({ name }) => name === step);
+    if (!next) break;
+    part = next;
   }
-  return offset;
+  return part.offset;
 }
 
-function propertiesOf({ children = [] }: Node): readonly [Node, Node][] {
-  return children.map(({ children: pair = [] }) => [pair[0]!, pair[1]!]);
+/** A field of an object or an item of a list, whose name is then its index. */
+interface Part {
+  readonly name: string;
+  readonly offset: number;
+  readonly inner: Node;
+}
+
+function partsOf({ type, children = [] }: Node): readonly Part[] {
+  return children.map((child, index) => {
+    const { offset } = child;
+    if (type === "array") return { name: String(index), offset, inner: child };
+    const [name, inner] = child.children!;
+    return { name: name!.value, offset, inner: inner! };
+  });
 }
 
 type PlaceAt = (offset: number) => Place;
