@@ -8,6 +8,7 @@
  *
  * @module
  */
+import { getOrInsert } from "../../wire/built_ins.ts";
 import type { ChartNode, ChartTransition } from "./chart.ts";
 import { actionsText } from "./action.ts";
 import { guardText } from "./guard.ts";
@@ -54,7 +55,7 @@ function arrowsOf(names: MermaidNames): Arrows {
         const parent = isInward ? node : names.parentOf(node);
         const areNeighbours = parent && parent.type !== "parallel" &&
           names.parentOf(target) === parent;
-        if (areNeighbours) push(within, parent, arrow);
+        if (areNeighbours) getOrInsert(within, parent, () => []).push(arrow);
         else across.push(arrow);
       }
     }
@@ -198,10 +199,4 @@ function arrowLine({ from, to, labels }: Arrow): string {
 
 function indent(lines: readonly string[]): string[] {
   return lines.map((line) => `    ${line}`);
-}
-
-function push<K, V>(lists: Map<K, V[]>, key: K, value: V): void {
-  const list = lists.get(key);
-  if (list) list.push(value);
-  else lists.set(key, [value]);
 }

@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { bytesOfBase64, hexOf } from "../../wire/built_ins.ts";
+import { bytesOfBase64, getOrInsert, hexOf } from "../../wire/built_ins.ts";
 import {
   pageCommon,
   pageHtml,
@@ -42,26 +42,20 @@ const headersOfAll: Readonly<Record<string, string>> = {
 
 interface Asset {
   readonly type: string;
-  /** Compressed with gzip, in base64. */
-  readonly content: () => Promise<string>;
+  /** Compressed with gzip, in base64, or a function that loads that. */
+  readonly content: string | (() => Promise<string>);
 }
 
 const html = "text/html; charset=utf-8";
 const script = "text/javascript; charset=utf-8";
 
 const assets = new Map<string, Asset>([
-  ["", { type: html, content: () => Promise.resolve(pageHtml) }],
-  ["page.js", { type: script, content: () => Promise.resolve(pageScript) }],
-  ["chunk.js", { type: script, content: () => Promise.resolve(pageCommon) }],
-  ["views.js", { type: script, content: () => Promise.resolve(pageViews) }],
-  ["page.css", {
-    type: "text/css; charset=utf-8",
-    content: () => Promise.resolve(pageStyle),
-  }],
-  ["icon.svg", {
-    type: "image/svg+xml",
-    content: () => Promise.resolve(pageIcon),
-  }],
+  ["", { type: html, content: pageHtml }],
+  ["page.js", { type: script, content: pageScript }],
+  ["chunk.js", { type: script, content: pageCommon }],
+  ["views.js", { type: script, content: pageViews }],
+  ["page.css", { type: "text/css; charset=utf-8", content: pageStyle }],
+  ["icon.svg", { type: "image/svg+xml", content: pageIcon }],
   // Loaded after the first paint.
   ["geist.woff2", {
     type: "font/woff2",
@@ -85,12 +79,11 @@ const assets = new Map<string, Asset>([
 interface Decoded {
   readonly bytes: Uint8Array<ArrayBuffer>;
   readonly etag: string;
+  /** Decompressed, for clients that don't accept gzip. */
+  plain?: Promise<Uint8Array<ArrayBuffer>>;
 }
 
 const decoded = new Map<string, Promise<Decoded>>();
-
-/** Decompressed files, for clients that don't accept gzip. */
-const uncompressed = new Map<string, Promise<Uint8Array<ArrayBuffer>>>();
 
 /** Serves a file by its name, the page itself if `name` is empty. Returns undefined if there is no such file. */
 export async function assetOf(
@@ -99,9 +92,8 @@ export async function assetOf(
 ): Promise<Response | undefined> {
   const asset = assets.get(name);
   if (!asset) return undefined;
-  let content = decoded.get(name);
-  if (!content) decoded.set(name, content = decode(asset));
-  const { bytes, etag } = await content;
+  const file = await getOrInsert(decoded, name, () => decode(asset));
+  const { bytes, etag } = file;
   const all = { ...headersOfAll, etag, "content-type": asset.type };
   if (headers.get("if-none-match")?.includes(etag)) {
     return new Response(null, { status: 304, headers: all });
@@ -113,9 +105,7 @@ export async function assetOf(
   ) {
     return sharedResponse(bytes, { ...all, "content-encoding": "gzip" });
   }
-  let plain = uncompressed.get(name);
-  if (!plain) uncompressed.set(name, plain = decompress(bytes));
-  return sharedResponse(await plain, all);
+  return sharedResponse(await (file.plain ??= decompress(bytes)), all);
 }
 
 /** Small, so that a connection that never reads costs little memory. */
@@ -150,7 +140,8 @@ function decompress(
 }
 
 async function decode({ content }: Asset): Promise<Decoded> {
-  const bytes = bytesOfBase64(await content());
+  const text = typeof content === "string" ? content : await content();
+  const bytes = bytesOfBase64(text);
   const digest = await crypto.subtle.digest("SHA-256", bytes);
   // Weak, because it is the same for compressed and decompressed responses.
   return { bytes, etag: `W/"${hexOf(new Uint8Array(digest, 0, 12))}"` };
