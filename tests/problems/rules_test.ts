@@ -4,6 +4,11 @@ import { onAdd, site, Traffic } from "./traffic.ts";
 import { spawnSync } from "node:child_process";
 import { needs } from "../support/needs.ts";
 
+const service = new URL(
+  "../../docs/examples/service/README.md",
+  import.meta.url,
+);
+
 Deno.test(
   "promtool fires the guide's rules, with the job for Kubernetes, for a node that is cut off, and not before",
   { ignore: needs("promtool") },
@@ -19,7 +24,7 @@ Deno.test(
     const before = meter.text();
     s.sim.network.partition([[A], [B, C]]);
     await s.pass(340);
-    const [, job] = /job_name: (\S+)/.exec(await guideOf("operating"))!;
+    const [, job] = /job_name: (\S+)/.exec(await Deno.readTextFile(service))!;
     const labels = `job="${job}",instance="a"`;
     const tests = [before, meter.text()].map((text, isBad) => ({
       interval: "1m",
@@ -134,10 +139,4 @@ async function checkRules(tests: readonly object[]): Promise<void> {
     "test.yml",
   ], { cwd, encoding: "utf8" });
   assert.equal(status, 0, stdout + stderr);
-}
-
-function guideOf(name: string): Promise<string> {
-  return Deno.readTextFile(
-    new URL(`../../docs/guides/${name}.md`, import.meta.url),
-  );
 }
