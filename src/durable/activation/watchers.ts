@@ -105,18 +105,14 @@ export class Watchers {
 
   /** Makes all subscribers and followers read again, since the same `seq` may now be another state. `isRewound` if a loss is known. */
   reread(isRewound: boolean): void {
-    for (const all of this.#waiting.values()) {
-      for (const { settle } of all) {
-        settle(isRewound ? { type: "done", isRewound } : { type: "done" });
-      }
-    }
+    this.release(isRewound ? { type: "done", isRewound } : { type: "done" });
     this.logs?.wentBack();
   }
 
   /** Ends all requests, so that they are made again at the right node. */
-  release(): void {
+  release(outcome: Outcome = unchanged): void {
     for (const all of this.#waiting.values()) {
-      for (const { settle } of all) settle(unchanged);
+      for (const { settle } of all) settle(outcome);
     }
   }
 }

@@ -14,16 +14,15 @@ import type { LogAccess } from "../store/log_access.ts";
 import type { Timers } from "./waits.ts";
 import { pause } from "./reader.ts";
 
-export interface PipeParts {
+/** What a pipe needs of its replica. */
+export interface PipeServices {
   readonly access: LogAccess;
   readonly clock: Timers;
-  /** Aborts when the run has ended. */
-  readonly ended: AbortSignal;
-  /** The store doesn't name this replica as the holder. */
-  doubt(): void;
-  storeFailed(error: unknown): void;
-  /** The store has lost entries that it had confirmed. Unless this ends the run, the pipe fails with `error`. */
-  wentBack(error: Error): void;
+  /** The store doesn't name this replica as the holder of an actor whose work runs here. */
+  doubt(id: string): void;
+  storeFailed(id: string, error: unknown): void;
+  /** The store has lost entries that it had confirmed. Unless this ends the run, the pipe fails. */
+  wentBack(): void;
 }
 
 type Target = Omit<PipeBatch, "bodies" | "offset" | "generation">;
@@ -35,7 +34,8 @@ interface Batch extends PromiseWithResolvers<void> {
 
 export class Pipe {
   readonly #target: Omit<PipeBatch, "bodies" | "offset">;
-  readonly #parts: PipeParts;
+  readonly #services: PipeServices;
+  readonly #ended: AbortSignal;
   readonly #refused = new AbortController();
   /** The first one is being written. */
   readonly #batches: Batch[] = [];
@@ -43,8 +43,10 @@ export class Pipe {
   /** The last number of the log after the latest batch that the store has confirmed. */
   #after: number | undefined;
 
-  constructor(target: Target, parts: PipeParts) {
-    const { access, ended } = this.#parts = parts;
+  /** `ended` aborts when the run has ended. */
+  constructor(target: Target, services: PipeServices, ended: AbortSignal) {
+    const { access } = this.#services = services;
+    this.#ended = ended;
     this.#target = { ...target, generation: access.nextGeneration() };
     if (ended.aborted) this.#end();
     else ended.addEventListener("abort", this.#end);
@@ -89,19 +91,19 @@ export class Pipe {
 
   /** Drops the entries that wait, and refuses further ones. */
   close(reason: unknown): void {
-    this.#parts.ended.removeEventListener("abort", this.#end);
+    this.#ended.removeEventListener("abort", this.#end);
     this.#refused.abort(reason);
     for (const { reject } of this.#batches.splice(0)) reject(reason);
   }
 
-  readonly #end = (): void => this.close(this.#parts.ended.reason);
+  readonly #end = (): void => this.close(this.#ended.reason);
 
   /**
    * The store ignores a repeated batch, so each is sent until it is answered. One that is outdated is repeated too: the run
    * is about to be stopped, and an error before that would reach the machine as a failure of the work.
    */
   async #send(): Promise<void> {
-    const { access, clock, doubt, storeFailed } = this.#parts;
+    const { access, clock, doubt, storeFailed, wentBack } = this.#services;
     const { id, name } = this.#target;
     for (let failures = 0; this.#batches.length > 0;) {
       const { bodies, resolve } = this.#batches[0]!;
@@ -111,7 +113,7 @@ export class Pipe {
         .catch((error) => {
           if (!(error instanceof TryAgain)) throw error;
           // One lost connection is not worth a warning.
-          if (failures === 1) storeFailed(error.cause);
+          if (failures === 1) storeFailed(id, error.cause);
         });
       if (this.refused.aborted) return;
       if (result === "appended") {
@@ -123,11 +125,10 @@ export class Pipe {
         );
       }
       if (result === "gap") {
-        const error = new Error(
+        wentBack();
+        throw new Error(
           `Cannot write to the log "${name}" of ${id}: the database has gone back in time, and has lost earlier entries`,
         );
-        this.#parts.wentBack(error);
-        throw error;
       }
       if (typeof result === "object") {
         failures = 0;
@@ -136,7 +137,7 @@ export class Pipe {
         this.#batches.shift();
         resolve();
       } else {
-        if (result === "outdated") doubt();
+        if (result === "outdated") doubt(id);
         await pause(clock, ++failures, this.refused);
       }
     }

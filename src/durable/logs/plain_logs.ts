@@ -35,6 +35,7 @@ export class PlainLogs extends ActorLogs {
       lease: () => "memory",
       doubt: () => {},
       storeFailed: () => {},
+      wentBack: () => {},
     }, system);
     this.#add = (name, body) => {
       const writes = [{ name, bodies: [body], keep: ENDLESS }];
