@@ -17,7 +17,7 @@ export function abandon(refused: unknown): void {
   onRejection(refused, () => {});
 }
 
-/** Returns the result of a guard or a predicate. Throws for a promise or anything else with `then`, which would always count as true. */
+/** Returns the result of a function that nobody awaits, such as a guard. Throws for a promise or anything else with `then`. */
 export function verdictOf<Value>(result: Value, refusal: string): Value {
   const then = (result as Partial<PromiseLike<unknown>> | undefined)?.then;
   if (typeof then !== "function") return result;

@@ -1,6 +1,6 @@
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
-import { fromSteps, MemoryStore } from "rookery/durable";
+import { fromSteps } from "rookery/durable";
 import { assign, createMachine, setup } from "xstate";
 import { Warnings } from "../../src/keyed/warnings.ts";
 import { add, keysUpTo, Nodes, room } from "./rooms.ts";
@@ -65,11 +65,6 @@ const problems: Record<
     }).createMachine({ invoke: { src: "child" }, on }),
     /fromSteps, whose finished steps run again/,
   ],
-  "an input that returns a promise": [
-    room,
-    /input has returned a promise.*invokes fromPromise/,
-    { input: () => Promise.resolve(1) },
-  ],
 };
 
 for (const [what, [machine, expected, options]] of Object.entries(problems)) {
@@ -96,22 +91,6 @@ Deno.test("the check of a state doesn't make a key owe a reply", async () => {
     await all.pass(1_500);
   }
   assert.deepEqual(all.seen("state_warning"), []);
-});
-
-Deno.test("a durable type warns once of an input that returns a promise", async () => {
-  await using all = new Nodes();
-  const node = await all.start({ durable: { store: new MemoryStore() } });
-  node.host("order", room, { input: () => Promise.resolve(1) });
-  node.host("cart", room, { input: () => 1 });
-  for (const type of ["order", "cart"]) {
-    for (const key of "12") await all.settle(node.actor(type, key).ask(add));
-  }
-  const [first, ...more] = all.seen("store_warning");
-  assert.match(
-    first.message,
-    /^order\/1: the option input has returned a promise/,
-  );
-  assert.deepEqual(more, []);
 });
 
 Deno.test("different errors are reported up to a limit, which hides no use of a feature", () => {

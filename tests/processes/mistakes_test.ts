@@ -162,12 +162,38 @@ for (const kind of Object.keys(kinds)) {
 
   if (kind === "spawned") continue;
 
-  Deno.test(`${kind}: an input that rejects gets a warning`, async () => {
-    await using it = await running(kind, {}, { input: rejects });
-    for (const key of "12") {
-      await it.sim.settle(it.node.actor("it", key).snapshot());
+  Deno.test(`${kind}: an input that returns a promise starts no actor`, async () => {
+    for (const input of [rejects, () => Promise.resolve(1)]) {
+      await using it = await running(kind, { on: { go: {} } }, { input });
+      const actor = it.node.actor("it", "1");
+      for (
+        const call of [() => actor.ask({ type: "go" }), () => actor.snapshot()]
+      ) {
+        await assert.rejects(
+          it.sim.settle(call()),
+          /input has returned a promise/,
+        );
+      }
     }
-    assert.match(await it.log(), /input has returned a promise/);
+  });
+
+  if (kind === "keyed") continue;
+
+  Deno.test(`${kind}: a stored actor loads although its input returns a promise`, async () => {
+    const config = {
+      initial: "a",
+      states: { a: { on: { go: "b" } }, b: { on: { go: "c" } }, c: {} },
+    };
+    await using it = await running(kind, config);
+    await it.ask("go");
+    await it.sim.settle(it.node.stop());
+    const next: any = await it.start();
+    next.host("it", createMachine(config), {
+      ...Reflect.get(kinds, kind),
+      input: rejects,
+    });
+    const answer = next.actor("it", "1").ask({ type: "go" });
+    assert.equal((await it.sim.settle<any>(answer)).value, "c");
   });
 }
 
