@@ -315,7 +315,11 @@ for (
 ) {
   Deno.test(`the step of a ${kind} actor's postponed event, and its work, are in the trace of its sender`, async () => {
     const durable = { store: new MemoryStore() };
-    await using node = await startNode({ topologies: {}, durable });
+    await using node = await startNode({
+      topologies: {},
+      warnings: false,
+      durable,
+    });
     const seen: string[] = [], senders = new Map<unknown, string>();
     const pay = fromPromise(({ input }) => {
       const id = trace.getActiveSpan()?.spanContext().traceId;
