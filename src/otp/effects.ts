@@ -8,6 +8,7 @@ import type { EventObject } from "xstate";
 import { childOf } from "./children.ts";
 import type { AnyRef } from "../xstate/logic.ts";
 import { parentOf, relay } from "../xstate/system.ts";
+import type { Ref, Scope } from "../xstate/private_types.ts";
 
 /** The argument of the function that you pass to {@linkcode effect}. */
 export interface EffectArgs<TContext, TEvent> {
@@ -28,12 +29,6 @@ export interface Outbox {
   sendToPath<E extends EventObject>(path: string, event: E): void;
   sendParent<E extends EventObject>(event: E): void;
   emit<E extends EventObject>(event: E): void;
-}
-
-/** The part of an XState actor that all its actions use (XState 5.33.4; `tests/otp/effects_test.ts` checks this). */
-interface Scope {
-  defer(effect: () => void): void;
-  emit(event: EventObject): void;
 }
 
 /**
@@ -125,5 +120,5 @@ class DeferredOutbox implements Outbox {
 }
 
 function scopeOf(self: AnyRef): Scope {
-  return (self as unknown as { readonly _actorScope: Scope })._actorScope;
+  return (self as Ref)._actorScope;
 }

@@ -16,6 +16,7 @@ import {
   reportLate,
 } from "../xstate/system.ts";
 import { onRejection } from "../xstate/rejections.ts";
+import { Attached } from "../xstate/attached.ts";
 
 /**
  * An open resource, such as a socket, that an actor made by {@linkcode fromPort} manages. It is disposed when that actor
@@ -56,6 +57,9 @@ export interface PortState<TInput> extends AnyState {
   readonly input: TInput;
 }
 
+/** The port of each actor, while that is open. */
+const opened = new Attached<Port<unknown> | undefined>();
+
 interface Crash {
   readonly type: "port.crash";
   readonly error: unknown;
@@ -86,7 +90,6 @@ export function fromPort<
   open: (scope: PortScope<TInput, TUp>) => Port<TEvent>,
 ): Logic<TEvent, TInput> {
   type State = PortState<TInput>;
-  const opened = new WeakMap<AnyRef, Port<TEvent>>();
 
   return marked("port", {
     getInitialSnapshot(
@@ -120,7 +123,7 @@ export function fromPort<
       isOpening = false;
       opened.set(self, port);
       onTermination(self, () => {
-        opened.delete(self);
+        opened.set(self, undefined);
         crashOnRejection(port[Symbol.dispose](), self);
       });
     },

@@ -9,6 +9,7 @@ import type { AnyRef } from "../xstate/logic.ts";
 import { parentOf } from "../xstate/system.ts";
 import { hookChild } from "../xstate/actor_hooks.ts";
 import { onCreation, runnerOf } from "../xstate/system_hooks.ts";
+import type { Ref } from "../xstate/private_types.ts";
 
 const watchesChildren = new Attached<true>();
 
@@ -18,9 +19,7 @@ const isWatched = new Attached<true>("supervised");
 /** Call it before a supervisor or a pool creates children. */
 export function watchBelow(owner: AnyRef): void {
   // A node watches the program's actors itself.
-  if (
-    isInInternalTree(owner) || runnerOf(owner)
-  ) return;
+  if (isInInternalTree(owner) || runnerOf(owner)) return;
   watchesChildren.set(owner, true);
   if (isWatched.has(owner.system)) return;
   isWatched.set(owner.system, true);
@@ -28,6 +27,6 @@ export function watchBelow(owner: AnyRef): void {
     const parent = parentOf(child);
     if (!parent || !watchesChildren.has(parent)) return;
     watchesChildren.set(child, true);
-    hookChild(child, undefined, false);
+    hookChild(child as Ref, undefined, false);
   });
 }

@@ -9,13 +9,10 @@
 import type { Observer, Subscription } from "xstate";
 import { type Family, numberOf } from "./family.ts";
 import type { AnyEvent, Ref, Snapshot } from "../xstate/private_types.ts";
-import { showSnapshots } from "../xstate/actor_hooks.ts";
+import { showSnapshots } from "../xstate/first_snapshot.ts";
 import { replaceLookup } from "../xstate/system_hooks.ts";
 import { isRunning } from "../xstate/system.ts";
-
-interface Listener extends Observer<Snapshot> {
-  emitted?(event: AnyEvent): void;
-}
+import type { Listener } from "../xstate/runner.ts";
 
 /** Runs an effect once the current step is stored. */
 type Later = (effect: () => void) => void;

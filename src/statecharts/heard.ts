@@ -21,8 +21,7 @@ export function hear(feed: Ref, event: object): boolean {
   const series = id.slice(8);
   const isBeyond = (other: string) => other.endsWith(series) && other >= id;
   // Only the restored ids refuse events: backlogs come type by type, so later ones may be out of order.
-  const { snapshot } = feed.options as { snapshot?: Snapshot };
-  if (heardIn(snapshot).some(isBeyond)) return false;
+  if (heardIn(feed.options.snapshot).some(isBeyond)) return false;
   const before = heardIn(feed._snapshot);
   if (before.some(isBeyond)) return true;
   const others = before.filter((other) => !other.endsWith(series));

@@ -9,59 +9,43 @@ import { watchedCallback } from "./async_callback.ts";
 import { crash } from "./crash.ts";
 import { explainFrozenWrite, inheritFreezing } from "./frozen_contexts.ts";
 import { type AnyRef, isWork, type Logic, replaceLogic } from "./logic.ts";
-import type { Action, Effects, Event } from "./runner.ts";
+import type { Effects } from "./runner.ts";
 import { hooks } from "./step_hooks.ts";
-import { watchInput, watchSteps } from "./steps.ts";
+import { watchSteps } from "./steps.ts";
 import { logicOf, onTermination, reportLate } from "./system.ts";
 import { runnerOf } from "./system_hooks.ts";
 import { thrownOnAction } from "./triggers.ts";
 import { witnessOf } from "./witness.ts";
-
-interface Actor extends AnyRef {
-  /** Itself, or the original of a copy. */
-  readonly ref: Actor;
-  readonly _actorScope: {
-    readonly system: Counting;
-    actionExecutor(action: Action): void;
-    emit(event: Event): void;
-  };
-  stop(): void;
-  _reportError(error: unknown): void;
-}
-
-interface Counting {
-  /** Not XState's: the number of `async` actions that have not settled. Only with a runner. */
-  actionsRunning?: number;
-}
+import { watchInput } from "./first_snapshot.ts";
+import type { Action, AnyEvent, Ref, System } from "./private_types.ts";
 
 /** Prepares the machine of a runner. */
-export function hookRoot(ref: AnyRef, effects?: Effects<AnyRef>): void {
-  const actor = ref as Actor;
+export function hookRoot(actor: Ref, effects?: Effects): void {
   actor.stop = refuseStop;
   if (effects) {
     // The runner undoes a step that throws, whatever the reason.
     actor._reportError = ignore;
     holdEffects(actor, effects);
   } else {
-    actor._actorScope.system.actionsRunning = 0;
+    actor.system.actionsRunning = 0;
     watchActions(actor);
-    hooks.watchRefusals?.(ref);
+    hooks.watchRefusals?.(actor);
   }
-  watchSteps(ref);
+  watchSteps(actor);
 }
 
 /** Prepares a descendant of such a machine, or an actor below a supervisor outside a node. */
 export function hookChild(
-  ref: AnyRef,
-  effects?: Effects<AnyRef>,
+  ref: Ref,
+  effects?: Effects,
   endsCycles = true,
 ): void {
   // With `effects`, the work itself runs apart from this actor, which only stands for it.
-  const isStandIn = effects !== undefined && isWork(logicOf(ref));
-  if (effects) holdEffects(ref as Actor, effects);
+  const isStandIn = effects !== undefined && isWork(ref.logic);
+  if (effects) holdEffects(ref, effects);
   else {
     replaceLogic(ref, withSafeCallback(logicOf(ref)));
-    watchActions(ref as Actor);
+    watchActions(ref);
     allowObservers(ref);
   }
   if (isStandIn && effects.areStored) watchInput(ref);
@@ -82,12 +66,7 @@ export function withSafeCallback(logic: Logic): Logic {
 
 /** Whether an `async` action runs in the machine of a runner, or below it. */
 export function runsAction(ref: AnyRef): boolean {
-  return !!(ref.system as Counting).actionsRunning;
-}
-
-/** Lets the reference to an actor that an undone step has replaced show the state of its successor. */
-export function showSnapshots(ref: object, getSnapshot: () => unknown): void {
-  (ref as AnyRef).getSnapshot = getSnapshot;
+  return !!(ref as Ref).system.actionsRunning;
 }
 
 function ignore(): void {}
@@ -105,12 +84,12 @@ function subscribe(
   return Object.getPrototypeOf(this).subscribe.call(this, { ...others, error });
 }
 
-function holdEffects(actor: Actor, effects: Effects<AnyRef>): void {
+function holdEffects(actor: Ref, effects: Effects): void {
   const scope = actor._actorScope, { actionExecutor, emit } = scope;
   // See `watchActions` for why these have names.
   const execute = (action: Action): void =>
     effects.execute(actor, action, actionExecutor);
-  const emitHeld = (event: Event): void => effects.emit(actor, event, emit);
+  const emitHeld = (event: AnyEvent): void => effects.emit(actor, event, emit);
   scope.actionExecutor = execute;
   scope.emit = emitHeld;
   actor.subscribe = subscribeHeld;
@@ -118,7 +97,7 @@ function holdEffects(actor: Actor, effects: Effects<AnyRef>): void {
 }
 
 function subscribeHeld(
-  this: Actor,
+  this: Ref,
   ...given: Parameters<typeof toObserver>
 ): Subscription {
   const { ref } = this, effects = runnerOf(ref)!.effects!;
@@ -127,23 +106,21 @@ function subscribeHeld(
 }
 
 function onHeld(
-  this: Actor,
+  this: Ref,
   type: string,
-  listener: (event: Event) => void,
+  listener: (event: AnyEvent) => void,
 ): Subscription {
   const { ref } = this;
-  const emitted = (event: Event): unknown =>
+  const emitted = (event: AnyEvent): unknown =>
     (type === "*" || type === event.type) && listener(event);
   return runnerOf(ref)!.effects!.listen(ref, { emitted }) ??
     Object.getPrototypeOf(ref).on.call(ref, type, listener);
 }
 
 /** XState ignores what an action returns, so a rejection would end the process. */
-function watchActions(actor: Actor): void {
+function watchActions(actor: Ref): void {
   const scope = actor._actorScope, execute = scope.actionExecutor;
-  const executor = (
-    action: { -readonly [Key in keyof Action]: Action[Key] },
-  ): void => {
+  const executor = (action: Action): void => {
     const { exec } = action;
     if (exec) {
       const watched: typeof exec = (info, params) => {
@@ -168,7 +145,7 @@ async function follow(
   action: Promise<unknown>,
   info: unknown,
   ref: AnyRef,
-  system: Counting,
+  system: System,
 ): Promise<void> {
   system.actionsRunning = (system.actionsRunning ?? 0) + 1;
   try {

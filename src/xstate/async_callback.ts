@@ -4,7 +4,7 @@
  * @module
  */
 import { type CallbackLogicFunction, fromCallback } from "xstate";
-import type { AnyRef, Logic } from "./logic.ts";
+import { type AnyRef, derived, type Logic } from "./logic.ts";
 import { stopwatchOf, timed } from "./witness.ts";
 
 const stop = { type: "xstate.stop" };
@@ -55,5 +55,5 @@ export function watchedCallback<Given extends Parts>(
     opened?.(given.self, cleanUp);
     return cleanUp;
   });
-  return Object.assign(Object.create(logic), { start, transition });
+  return derived(logic, { start, transition });
 }

@@ -1,14 +1,15 @@
 /**
  * Crashes a running actor from outside, as if it had thrown an error itself, to test supervision.
  *
- * An actor calls its logic in each step and crashes if that throws. So this gives it a logic that throws, and then
- * sends an event. The result is the same as for an error of its own (XState 5.33.4;
+ * An actor calls its logic in each step and crashes if that throws. So this sends it an event, whose step
+ * throws. The result is the same as for an error of its own (XState 5.33.4;
  * `tests/otp/xstate_contract*_test.ts` checks this).
  *
  * @module
  */
-import { type AnyRef, replaceLogic } from "./logic.ts";
-import { isRunning, logicOf } from "./system.ts";
+import { type AnyRef, stepWith } from "./logic.ts";
+import { isRunning } from "./system.ts";
+import type { Ref } from "./private_types.ts";
 
 /** Advanced. The type of the event with which {@linkcode crash} crashes an actor. It appears in inspection events. */
 export const crashEventType = "actor.crash";
@@ -38,17 +39,8 @@ export const crashEventType = "actor.crash";
  */
 export function crash(ref: AnyRef, error: unknown): boolean {
   if (!isRunning(ref)) return false;
-  // Inherits from the old logic, since others still look up the actor's kind there.
-  replaceLogic(
-    ref,
-    Object.create(logicOf(ref), {
-      transition: {
-        value() {
-          throw error;
-        },
-      },
-    }),
-  );
-  ref.send({ type: crashEventType });
+  stepWith(ref as Ref, { type: crashEventType }, () => {
+    throw error;
+  });
   return true;
 }

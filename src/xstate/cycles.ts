@@ -7,17 +7,7 @@
  * @module
  */
 import { CycleError, ITERATIONS_MAX } from "./microsteps.ts";
-
-interface Event {
-  readonly type: string;
-  readonly error?: unknown;
-}
-
-interface Queued {
-  readonly next: Queued | null;
-  /** Not XState's: one more than that of the event before it. */
-  place?: number;
-}
+import type { AnyEvent, Mailbox, Queued, Ref } from "./private_types.ts";
 
 /** Each event of a burst may lead to so many more, even if that exceeds the limit. */
 const ROUNDS_PER_EVENT = 100;
@@ -28,32 +18,10 @@ const WAITING_PER_STEP = 10;
 /** What a child's cycle counts for in its parent, which may restart the child endlessly. */
 const CHILD_CYCLE_STEPS = ITERATIONS_MAX / 2;
 
-export interface Actor {
-  readonly id: string;
-  readonly logic: {
-    readonly config?: { readonly options?: { maxIterations?: number } };
-  };
-  readonly mailbox: Mailbox;
-  readonly _parent?: Actor;
-  _snapshot: { status: string; context?: unknown; error?: unknown };
-  _error(error: unknown): void;
-}
-
-/** XState replaces it when the actor ends. */
-interface Mailbox {
-  readonly _current: Queued | null;
-  readonly _last: Queued | null;
-  _process(event: Event): void;
-  /** Not XState's: the steps that have added to it since it was empty. */
-  refills?: number;
-  /** Not XState's: the most events that one of those steps has added. */
-  burst?: number;
-}
-
 /** Call it after a step, with the actor's mailbox and its `_last` from before the step. */
 export function checkCycle(
-  actor: Actor,
-  event: Event,
+  actor: Ref,
+  event: AnyEvent,
   mailbox: Mailbox,
   last: Queued | null,
 ): void {
@@ -61,14 +29,14 @@ export function checkCycle(
   else if (mailbox._last !== last) countRefill(actor, event, last);
 }
 
-function countRefill(actor: Actor, event: Event, last: Queued | null): void {
+function countRefill(actor: Ref, event: AnyEvent, last: Queued | null): void {
   const { mailbox } = actor, { refills = 0 } = mailbox;
   // The first step also counts what was sent before the actor started.
   const burst = mailbox.burst = refills
     ? Math.max(mailbox.burst!, numberAfter(last ?? mailbox._current!))
     : numberAfter(mailbox._current!);
   const count = mailbox.refills = refills +
-    (event.error instanceof CycleError ? CHILD_CYCLE_STEPS : 1);
+    (Object(event).error instanceof CycleError ? CHILD_CYCLE_STEPS : 1);
   const allowed = limitOf(actor), waitingMax = allowed * WAITING_PER_STEP;
   const limit = Math.max(allowed, burst * ROUNDS_PER_EVENT);
   const waiting = mailbox._last!.place! - mailbox._current!.place!;
@@ -87,7 +55,7 @@ function countRefill(actor: Actor, event: Event, last: Queued | null): void {
   }
 }
 
-function fail(actor: Actor, event: Event, excess: string): void {
+function fail(actor: Ref, event: AnyEvent, excess: string): void {
   const error = new CycleError(
     `The actor ${actor.id} ${excess}, last for "${event.type}". ` +
       "Look for a cycle of sendTo. If it needs more, set options: { maxIterations } in createMachine",
@@ -108,7 +76,7 @@ function numberAfter(queued: Queued): number {
 }
 
 /** `maxIterations` only raises it, since a low one is meant for microsteps. Ancestors count, since only machines have the option. */
-function limitOf({ logic, _parent: parent }: Actor): number {
-  const own = logic.config?.options?.maxIterations ?? 0;
+function limitOf({ logic, _parent: parent }: Ref): number {
+  const own = Object(logic.config).options?.maxIterations ?? 0;
   return Math.max(own, parent ? limitOf(parent) : ITERATIONS_MAX);
 }

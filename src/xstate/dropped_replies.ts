@@ -9,23 +9,18 @@
 import { postponedOf } from "./postpone/queue.ts";
 import { REQUEST, requestFor } from "./requests.ts";
 import { hooks } from "./step_hooks.ts";
+import type { Ref } from "./private_types.ts";
 
 /** How many values of an ended child are searched. Its context may refer to a large table. */
 const VALUES_MAX = 500;
-
-interface Actor {
-  readonly system: { readonly actionsRunning?: number };
-  readonly _parent?: Actor;
-  readonly _snapshot: { readonly status: string; readonly output?: unknown };
-}
 
 /** Call it with the context or input of a child that has ended, and with each event that has waited there. */
 export function reviewReplies(child: object, state: unknown): void {
   const replies = repliesIn(state, VALUES_MAX);
   if (replies.size === 0) return;
   // What it has returned can go anywhere.
-  const { output } = (child as Actor)._snapshot;
-  let root = child as Actor;
+  const { output } = (child as Ref)._snapshot;
+  let root = child as Ref;
   while (root._parent?.system === root.system) root = root._parent;
   // The parent may still answer, or keep the function, in the step that this end causes.
   queueMicrotask(() => {

@@ -6,25 +6,19 @@
  * @module
  */
 import { type ActorState, findState, stateOf } from "./actor_state.ts";
+import type { Ref, Snapshot } from "./private_types.ts";
 
 type Freeze = NonNullable<ActorState["freeze"]>;
-
-interface Actor {
-  readonly logic: object;
-  readonly _parent?: Actor;
-  update(next: Actor["_snapshot"], event: unknown): void;
-  readonly _snapshot: { readonly context?: unknown };
-}
 
 /** Passes each context of an actor and its child machines to `freeze`. Call it before the actor starts or has children. */
 export function freezeAfterSteps(ref: object, freeze: Freeze): void {
   stateOf(ref).freeze = freeze;
-  (ref as Actor).update = update;
+  (ref as Ref).update = update;
 }
 
 /** Call it for each new child. Only machines are frozen: the context of other logic may belong to a library. */
 export function inheritFreezing(ref: object): void {
-  const child = ref as Actor, freeze = freezeOf(child._parent);
+  const child = ref as Ref, freeze = freezeOf(child._parent);
   if (freeze && "root" in child.logic) freezeAfterSteps(ref, freeze);
 }
 
@@ -35,10 +29,10 @@ export function hasFrozenContexts(ref: object): boolean {
 
 /** Call it after giving an actor a context without a step. */
 export function contextRestored(ref: object): void {
-  freezeOf(ref)?.((ref as Actor)._snapshot.context);
+  freezeOf(ref)?.((ref as Ref)._snapshot.context);
 }
 
-function update(this: Actor, next: Actor["_snapshot"], event: unknown): void {
+function update(this: Ref, next: Snapshot, event: unknown): void {
   freezeOf(this)!(next.context, this._snapshot.context);
   this.constructor.prototype.update.call(this, next, event);
 }
@@ -59,7 +53,7 @@ export const FREEZE_ADVICE =
  * keeps its class and identity, so it is handled like any other.
  */
 export function explainFrozenWrite(ref: unknown, error: unknown): void {
-  const actor = ref as Actor | undefined;
+  const actor = ref as Ref | undefined;
   // Work, such as a promise, gets frozen data from its parent.
   if (!freezeOf(actor) && !freezeOf(actor?._parent)) return;
   // Reading the descriptor runs no getter of the program.

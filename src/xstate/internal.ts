@@ -4,11 +4,7 @@
  * @module
  */
 import { Attached } from "./attached.ts";
-
-interface Actor {
-  readonly logic: object;
-  readonly _parent?: Actor;
-}
+import type { Ref } from "./private_types.ts";
 
 const marks = new Attached<true>();
 
@@ -20,10 +16,10 @@ export function internal<Root extends object>(root: Root): Root {
 
 /** Whether the actor's own logic is marked, as that of one that only passes messages on. */
 export function isInternal(ref: object): boolean {
-  return marks.has((ref as Actor).logic);
+  return marks.has((ref as Ref).logic);
 }
 
 export function isInInternalTree(ref: object): boolean {
-  const { _parent: parent } = ref as Actor;
+  const { _parent: parent } = ref as Ref;
   return parent ? isInInternalTree(parent) : isInternal(ref);
 }

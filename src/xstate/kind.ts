@@ -59,7 +59,7 @@ export function kindOfLogic(logic: Logic): LogicKind {
     made;
     made = Object.getPrototypeOf(made)
   ) {
-    // After {@linkcode crash}, an actor's logic inherits from the original one.
+    // Derived logic has the kind of its original.
     const kind = Object.hasOwn(made, "transition") &&
       codes.get(codeOf(made as Logic));
     if (kind) return kind;

@@ -49,6 +49,14 @@ export function isWork(logic: { readonly start?: unknown }): boolean {
   return logic.start !== undefined && !("root" in logic);
 }
 
+/** Returns logic with other members. It inherits the rest, so that inspectors find the kind and the states of the original. */
+export function derived<Given extends object>(
+  logic: Given,
+  members: Partial<Logic>,
+): Given {
+  return Object.assign(Object.create(logic), members);
+}
+
 /** XState reads an actor's logic in each step, and before its first snapshot. */
 export function replaceLogic(ref: object, logic: object): void {
   (ref as { logic: object }).logic = logic;
@@ -70,7 +78,7 @@ export function stepWith<State, Event, Scope>(
     replaceLogic(ref, logic);
     return transition(...given);
   };
-  // It inherits from the logic, since the step reads its other properties first.
+  // Not `derived`, whose assignment would fail for frozen logic.
   replaceLogic(ref, Object.create(logic, { transition: { value: once } }));
   ref.send(event);
 }

@@ -8,32 +8,14 @@
 import type { AnyRef } from "./logic.ts";
 import { textIn, thrownOn } from "./triggers.ts";
 import { findState, stateOf } from "./actor_state.ts";
-
-interface Item {
-  readonly value: { readonly type: string };
-  readonly next: Item | null;
-}
-
-type Process = (event: Item["value"]) => void;
-
-interface WithMailbox {
-  readonly _snapshot?: { readonly status: string; readonly error?: unknown };
-  readonly mailbox?: {
-    /** Whether the actor has started. */
-    readonly _active: boolean;
-    readonly _current: Item | null;
-    readonly _last: Item | null;
-    _process: Process;
-    enqueue: Process;
-  };
-}
+import type { AnyEvent, Ref } from "./private_types.ts";
 
 /** Advanced. The highest number that `mailboxDepth` returns, since it stops counting there. */
 export const mailboxDepthMax = 10_000;
 
 /** Advanced. Returns the number of events in an actor's mailbox, including the event that the actor is handling. */
 export function mailboxDepth(ref: AnyRef): number {
-  let item = (ref as unknown as WithMailbox).mailbox?._current ?? null;
+  let item = (ref as Ref).mailbox?._current ?? null;
   let depth = 0;
   while (item !== null && depth < mailboxDepthMax) {
     depth++;
@@ -44,7 +26,7 @@ export function mailboxDepth(ref: AnyRef): number {
 
 /** Whether an event would have to wait, because the actor is handling another one or is still starting. */
 export function isInStep(ref: AnyRef): boolean {
-  const { mailbox } = ref as unknown as WithMailbox;
+  const { mailbox } = ref as Ref;
   return !!mailbox && (!mailbox._active || mailbox._current !== null);
 }
 
@@ -53,25 +35,25 @@ function muted(): void {}
 
 /** Makes an actor ignore all events. Returns a function that undoes this. */
 export function mute(ref: object): () => void {
-  const actor = ref as { _send: unknown }, { _send: send } = actor;
+  const actor = ref as Ref, { _send: send } = actor;
   actor._send = muted;
   return () => void (actor._send = send);
 }
 
 /** Whether the actor would handle an event right now. */
 export function isIdle(ref: AnyRef): boolean {
-  return !isInStep(ref) && (ref as { _send?: unknown })._send !== muted;
+  return !isInStep(ref) && (ref as Ref)._send !== muted;
 }
 
 /** Returns, once, the events that still waited when a crash ended the actor, except XState's own. */
-export function takeCleared(ref: AnyRef): readonly Item["value"][] {
+export function takeCleared(ref: AnyRef): readonly AnyEvent[] {
   const state = stateOf(ref), { cleared: events = [] } = state;
   state.cleared = undefined;
   return events;
 }
 
 export function hasCrashed(ref: AnyRef): boolean {
-  return (ref as unknown as WithMailbox)._snapshot?.status === "error";
+  return (ref as Ref)._snapshot?.status === "error";
 }
 
 /** Whether the actor has crashed, or is handling the crash of a child. */
@@ -82,7 +64,7 @@ export function isInCrash(ref: AnyRef): boolean {
 
 /** Keeps the waiting events for {@linkcode takeCleared}. Call it before XState clears the mailbox. */
 export function noteCleared(ref: AnyRef): void {
-  const { mailbox } = ref as unknown as WithMailbox;
+  const { mailbox } = ref as Ref;
   const events = [];
   // Once the actor has started, the first item is the event that it was handling.
   let item = mailbox?._active ? mailbox._current?.next : mailbox?._current;
@@ -105,14 +87,14 @@ export function noteLastEvent(ref: AnyRef): void {
 
 /** Like {@linkcode noteLastEvent}, but keeps only the type of the event, and only after a crash. */
 export function noteTrigger(ref: AnyRef): void {
-  const { _snapshot: snapshot } = ref as unknown as WithMailbox;
+  const { _snapshot: snapshot } = ref as Ref;
   if (snapshot?.status !== "error") return;
   const event = currentEventOf(ref);
   thrownOn(snapshot.error, event ? textIn(event, "type") : "xstate.init");
 }
 
-function currentEventOf(ref: AnyRef): Item["value"] | undefined {
-  const { mailbox } = ref as unknown as WithMailbox;
+function currentEventOf(ref: AnyRef): AnyEvent | undefined {
+  const { mailbox } = ref as Ref;
   return mailbox?._active ? mailbox._current?.value : undefined;
 }
 
@@ -120,8 +102,6 @@ function currentEventOf(ref: AnyRef): Item["value"] | undefined {
  * Advanced. Returns the event that an actor was handling when it ended. Returns undefined if the actor wasn't handling
  * an event, for example because it crashed while starting.
  */
-export function lastEventOf(
-  ref: AnyRef,
-): { readonly type: string } | undefined {
+export function lastEventOf(ref: AnyRef): AnyEvent | undefined {
   return findState(ref)?.lastEvent;
 }

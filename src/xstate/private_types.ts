@@ -118,6 +118,7 @@ export interface Ref {
     readonly id?: string;
     readonly systemId?: string;
     readonly input?: unknown;
+    readonly snapshot?: Snapshot;
   };
   readonly _parent?: Ref;
   readonly _actorScope: Scope;

@@ -6,50 +6,35 @@
  *
  * @module
  */
-import type { AnyRef } from "./logic.ts";
 import { resetMicrosteps } from "./microsteps.ts";
 import { reportBug, reportUnheard, takeRefusal } from "./reply_hooks.ts";
 import { requestFor } from "./requests.ts";
 import { beginStep, endStep, onStepEnd } from "./step_ends.ts";
 import { hooks } from "./step_hooks.ts";
-import { systemIdOf } from "./system.ts";
+import { isRunning } from "./system.ts";
 import { isBug } from "./triggers.ts";
 import { stateOf } from "./actor_state.ts";
+import { notStarted, type Ref, type Snapshot } from "./private_types.ts";
 
-interface Actor {
-  readonly system: {
-    _set(id: string, ref: Actor): void;
-    _unregister(ref: Actor): void;
-  };
-  readonly mailbox: { readonly _current: { readonly value: object } | null };
-  readonly _processingStatus: number;
-  readonly _deferred: unknown[];
-  _snapshot: { readonly children?: Readonly<Record<string, Actor>> };
-}
-
-/** The values of `_processingStatus` before an actor's start, and from then until its end. */
-const NEW = 0, RUNNING = 1;
-
-function watchRefusals(ref: object): void {
-  const actor = ref as Actor;
-  stateOf(ref).undoRefusal = undo;
+function watchRefusals(actor: Ref): void {
+  stateOf(actor).undoRefusal = undo;
   // A child takes its `systemId` before the step that would start it has succeeded.
   onStepEnd((hasSucceeded) => {
-    if (hasSucceeded || actor._processingStatus !== NEW) return;
+    if (hasSucceeded || actor._processingStatus !== notStarted) return;
     actor.system._unregister(actor);
   });
 }
 
 hooks.watchRefusals = watchRefusals;
 
-function undo(actor: Actor, error: unknown): boolean {
+function undo(actor: Ref, error: unknown): boolean {
   const refusal = takeRefusal(error);
   // The first step has no snapshot to return to.
   const isUndone = refusal?.self === actor && refusal.before !== undefined;
-  if (!isUndone || actor._processingStatus !== RUNNING) return false;
-  actor._snapshot = refusal.before;
+  if (!isUndone || !isRunning(actor)) return false;
+  actor._snapshot = refusal.before as Snapshot;
   actor._deferred.length = 0;
-  resetMicrosteps(actor as never);
+  resetMicrosteps(actor);
   // What remains of this step counts as a new one.
   endStep(false);
   beginStep();
@@ -60,16 +45,16 @@ function undo(actor: Actor, error: unknown): boolean {
   const to = refusal.to ?? request?.take();
   if (request?.hasCaller) request.fail!("error", error, isBug(error));
   else if (typeof to === "function") to(Promise.reject(error));
-  else if (!isBug(error)) reportUnheard(actor as never, error);
+  else if (!isBug(error)) reportUnheard(actor, error);
   reportBug(actor, error);
   return true;
 }
 
 /** A step that stops a child frees its `systemId` at once, and those below it. */
-function restoreSystemIds({ _snapshot: { children = {} } }: Actor): void {
+function restoreSystemIds({ _snapshot: { children = {} } }: Ref): void {
   for (const child of Object.values(children)) {
-    if (child?._processingStatus !== RUNNING) continue;
-    const id = systemIdOf(child as unknown as AnyRef);
+    if (!child || !isRunning(child)) continue;
+    const { systemId: id } = child;
     if (id !== undefined) child.system._set(id, child);
     restoreSystemIds(child);
   }

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import type { Ref } from "./private_types.ts";
 
 interface StepHooks {
   /** These two are set by `requests.ts`. */
@@ -12,7 +13,7 @@ interface StepHooks {
   /** Set by `dropped_replies.ts`. */
   reviewReplies?: (child: object, state: unknown) => void;
   /** Set by `refusals.ts`. */
-  watchRefusals?: (ref: object) => void;
+  watchRefusals?: (ref: Ref) => void;
   /** Set by `postpone/queue.ts`. */
   holdRaised?: (machine: never, snapshot: never, event: never) => void;
 }

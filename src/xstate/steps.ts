@@ -10,17 +10,16 @@
  * 5. XState. It reports each microstep (`microsteps.ts`), runs actions (`actor_hooks.ts`), and sends events and sets timers
  *    (`system_hooks.ts`). A new context may be frozen (`frozen_contexts.ts`), and a refusal undoes the step (`refusals.ts`).
  *
- * This replaces the actor's `_process`, `_initState`, `start` and `_error` (XState 5.33.4; `tests/processes/machines_trial` checks this).
+ * This replaces the actor's `_process`, `start` and `_error` (XState 5.33.4; `tests/processes/machines_trial` checks this). The first
+ * step is that of `first_snapshot.ts`.
  *
  * @module
  */
-import type { AnyRef, AnyState, Logic } from "./logic.ts";
+import { type AnyState, derived, type Logic } from "./logic.ts";
 import { beginStep, endStep } from "./step_ends.ts";
 import { hooks } from "./step_hooks.ts";
 import { stepping, watchMachine, watchValue } from "./stray_promises.ts";
-import { thrownOn } from "./triggers.ts";
 import {
-  recorderOf,
   stopwatchOf,
   timed,
   WITNESS,
@@ -29,60 +28,51 @@ import {
 } from "./witness.ts";
 import { asHost, hostContexts } from "./host_context.ts";
 import { type ActorState, STATE, stateOf } from "./actor_state.ts";
-import { type Actor as Cycling, checkCycle } from "./cycles.ts";
+import { checkCycle } from "./cycles.ts";
 import { explainFrozenWrite } from "./frozen_contexts.ts";
+import type { AnyEvent, Ref, Scope } from "./private_types.ts";
+import { init, watchFirstStep } from "./first_snapshot.ts";
 
-interface Event {
-  readonly type: string;
-}
-
-const init: Event = { type: "xstate.init" };
-
-interface Actor extends Cycling {
+interface Actor extends Ref {
   [WITNESS]?: Witness;
   readonly [STATE]: ActorState;
-  readonly options: { readonly input?: unknown };
-  readonly _parent?: Actor;
-  start(): unknown;
-  _process(event: Event): void;
-  _initState(stored: unknown): void;
 }
 
-/** Call it before the actor computes its first snapshot. Within `getInitialSnapshot`, also use {@linkcode asFirstStep}. */
-export function watchSteps(ref: object, endsCycles = true): void {
+/** Call it before the actor computes its first snapshot. */
+export function watchSteps(ref: Ref, endsCycles = true): void {
   const actor = ref as Actor;
   watchMachine(actor.logic);
-  const witness = witnessOf(ref as AnyRef);
+  const witness = witnessOf(ref);
   if (witness) actor[WITNESS] = witness;
   const state = stateOf(ref);
-  state.asyncContext = hostContexts.get((ref as AnyRef).system);
+  state.asyncContext = hostContexts.get(ref.system);
   state.endsCycles = endsCycles;
-  actor._initState = initState;
+  watchFirstStep(actor);
   actor._process = process;
   actor.mailbox._process = process.bind(actor);
   actor.start = start;
   actor._error = fail;
 }
 
-function process(this: Actor, event: Event): void {
+function process(this: Actor, event: AnyEvent): void {
   const { postponing } = this[STATE];
   if (postponing) postponing(event);
   else limitedStep(this, event);
 }
 
-export function limitedStep(actor: Actor, event: Event): void {
+export function limitedStep(actor: Actor, event: AnyEvent): void {
   const { mailbox } = actor, last = mailbox._last;
   step(actor, event);
   if (actor[STATE].endsCycles) checkCycle(actor, event, mailbox, last);
 }
 
-function step(actor: Actor, event: Event): void {
+function step(actor: Actor, event: AnyEvent): void {
   if (actor._parent) hooks.passReply?.(event, actor.logic);
   const resumed = actor._parent && hooks.resumeReply?.(event, actor);
   const outer = stepping.ref, before = actor._snapshot;
-  const ref = stepping.ref = actor as unknown as AnyRef;
+  stepping.ref = actor;
   const witness = actor[WITNESS], recorder = witness?.recorder;
-  const recorded = recorder?.before(ref, event);
+  const recorded = recorder?.before(actor, event);
   const stopwatch = witness?.stopwatch, begun = stopwatch?.begin();
   let hasSucceeded = false;
   beginStep();
@@ -105,8 +95,8 @@ function step(actor: Actor, event: Event): void {
     }
   } finally {
     stepping.ref = outer;
-    endStep(hasSucceeded, ref.system);
-    stopwatch?.end(begun!, ref, event);
+    endStep(hasSucceeded, actor.system);
+    stopwatch?.end(begun!, actor, event);
     if (recorded) recorder!.after(recorded, before as AnyState);
   }
 }
@@ -114,7 +104,7 @@ function step(actor: Actor, event: Event): void {
 /** Gets what a step has thrown. */
 function fail(this: Actor, error: unknown): void {
   explainFrozenWrite(this, error);
-  if (this[STATE].undoRefusal?.(this as never, error)) return;
+  if (this[STATE].undoRefusal?.(this, error)) return;
   this.constructor.prototype._error.call(this, error);
 }
 
@@ -136,56 +126,13 @@ export function asPartOfStep<Result>(run: () => Result): Result {
   }
 }
 
-export function watchInput(ref: object): void {
-  const input = watchValue((ref as Actor).options.input, "the input");
-  hooks.passReply?.(input);
-}
-
-/** `run` returns the first snapshot. With `isShown`, recent events list this step as the actor's start. */
-export function asFirstStep<Result>(
-  ref: object,
-  run: () => Result,
-  isShown = true,
-): Result {
-  const started = isShown
-    ? recorderOf(ref)?.starting(ref as AnyRef, (ref as Actor).options.input)
-    : undefined;
-  const outer = stepping.ref;
-  stepping.ref = ref as AnyRef;
-  const stopwatch = stopwatchOf(ref), begun = stopwatch?.begin();
-  try {
-    const first = asHost(ref, run);
-    const snapshot = first as Actor["_snapshot"] | undefined;
-    watchValue(snapshot?.context, "context");
-    if (snapshot?.status === "error") thrownOn(snapshot.error, "xstate.init");
-    started?.(first);
-    return first;
-  } catch (error) {
-    started?.({ status: "error", error });
-    throw error;
-  } finally {
-    stepping.ref = outer;
-    stopwatch?.end(begun!, ref as AnyRef, init);
-  }
-}
-
-function initState(this: Actor, stored: unknown): void {
-  // Restoring is no start, and the start of a promise or callback shows in its parent's state.
-  const isNewMachine = !stored && "root" in this.logic;
-  asFirstStep(this, () => {
-    if (this._parent) watchInput(this);
-    this.constructor.prototype._initState.call(this, stored);
-    return this._snapshot;
-  }, isNewMachine);
-}
-
 /** The first actions and invoked code run here, often within the step of another actor. */
 function start(this: Actor): unknown {
   const run = (): unknown => this.constructor.prototype.start.call(this);
   return asPartOfStep(() =>
     timed(
       stopwatchOf(this),
-      this as never,
+      this,
       init,
       "action",
       () => asHost(this, run),
@@ -202,8 +149,8 @@ export function steppingWithin(
   logic: Logic,
   prefix = "",
 ): Logic {
-  return Object.assign(Object.create(logic), {
-    start(snapshot: unknown, scope: { readonly self: Actor }): void {
+  return derived(logic, {
+    start(snapshot: unknown, scope: Scope): void {
       const { mailbox } = scope.self, { _process: process } = mailbox;
       mailbox._process = (event) =>
         event.type.startsWith(prefix)

@@ -18,9 +18,16 @@ import {
   noteTrigger,
 } from "./mailbox.ts";
 import { followMicrostep, resetMicrosteps } from "./microsteps.ts";
-import type { Delivery, Event, Runner, Timers } from "./runner.ts";
+import type { Delivery, Runner } from "./runner.ts";
 import { QUEUE } from "./step_hooks.ts";
 import { recorderOf } from "./witness.ts";
+import {
+  type AnyEvent,
+  type Ref,
+  running,
+  type Scheduler,
+  type System as PlainSystem,
+} from "./private_types.ts";
 
 /** What a supervision tree learns of its system. */
 export interface TreeHooks {
@@ -30,8 +37,8 @@ export interface TreeHooks {
   isLost(ref: AnyRef): boolean;
   /** Passes an event that an actor or its timer sends to the actor itself on to `base`. */
   relayOwnEvent?: (
-    ref: AnyRef,
-    event: Event,
+    ref: Ref,
+    event: AnyEvent,
     base: Pick<Base, "_relay">,
   ) => void;
   /** Surrounds the setting of a timer, which decides the trace of its step. */
@@ -48,66 +55,45 @@ export interface OwnIds {
 }
 
 /** The functions that the hooks call in the end: XState's own, or for a view those of the tree. */
-interface Base {
-  readonly scheduler: Timers<AnyRef>;
-  _relay(source: AnyRef | undefined, target: AnyRef, event: Event): void;
-  _register(sessionId: string, ref: AnyRef): string;
-  _unregister(ref: AnyRef): void;
-  _set(id: string, ref: AnyRef): void;
-  _sendInspectionEvent: InspectionListener;
-}
+type Base = Omit<PlainSystem, "_clock" | "get" | "inspect">;
 
 const HOOKS: unique symbol = Symbol.for("rookery.hooks");
 
-interface System extends Base {
+interface System extends PlainSystem {
   [HOOKS]: Hooks;
-  [QUEUE]?: { delays(event: Event): void };
+  [QUEUE]?: { delays(event: AnyEvent): void };
   /** Only in a view. */
   shared?: System;
-  scheduler: Timers<AnyRef>;
-  get(id: string): AnyRef | undefined;
   getAll?(): Record<string, AnyRef>;
-  inspect(observer: unknown): unknown;
 }
-
-interface Actor {
-  system: System;
-  readonly _actorScope: { system: System };
-  readonly _processingStatus: number;
-}
-
-/** The value of `_processingStatus` from an actor's start until its end. */
-const RUNNING = 1;
 
 /** The state of one system. It is also its scheduler. */
-class Hooks implements Timers<AnyRef>, Delivery<AnyRef> {
+class Hooks implements Scheduler, Delivery {
   readonly base: Base;
   /** Only in a view. */
   readonly ids: OwnIds | undefined;
   tree: TreeHooks | undefined;
   runner: Runner | undefined;
   /** Gets each new actor of a runner. */
-  prepare: ((ref: AnyRef, runner: Runner) => void) | undefined;
-  /** False while only Rookery observes the system, since XState would copy each inspection event for that. */
-  isObserved = true;
+  prepare: ((ref: Ref, runner: Runner) => void) | undefined;
 
   constructor(base: Base, ids: OwnIds | undefined) {
     this.base = base;
     this.ids = ids;
   }
 
-  deliver(source: AnyRef | undefined, given: AnyRef, event: Event): void {
+  deliver(source: Ref | undefined, given: Ref, event: AnyEvent): void {
     const { base, runner, tree } = this;
-    const target = runner?.targetOf?.(given) as AnyRef | undefined ?? given;
+    const target = runner?.targetOf?.(given) as Ref | undefined ?? given;
     if (source === target && tree?.relayOwnEvent) {
       tree.relayOwnEvent(target, event, base);
     } else base._relay(source, target, event);
   }
 
   schedule(
-    source: AnyRef,
-    given: AnyRef,
-    event: Event,
+    source: Ref,
+    given: Ref,
+    event: AnyEvent,
     delayMs: number,
     id?: string,
   ): void {
@@ -116,19 +102,19 @@ class Hooks implements Timers<AnyRef>, Delivery<AnyRef> {
     if (runner?.timers) {
       return runner.timers.schedule(source, given, event, delayMs, id);
     }
-    const target = runner?.targetOf?.(given) as AnyRef | undefined ?? given;
+    const target = runner?.targetOf?.(given) as Ref | undefined ?? given;
     const schedule = (): void =>
       scheduler.schedule(source, target, event, delayMs, id);
     if (tree?.aroundSchedule) tree.aroundSchedule(schedule);
     else schedule();
   }
 
-  cancel(source: AnyRef, id: string): void {
+  cancel(source: Ref, id: string): void {
     (this.runner?.timers ?? this.base.scheduler).cancel(source, id);
   }
 
   /** XState calls this as an actor ends, just before it clears the mailbox that has the event of a crash. */
-  cancelAll(ref: AnyRef): void {
+  cancelAll(ref: Ref): void {
     const { base, ids, runner, tree } = this;
     if (ids) return base.scheduler.cancelAll(ref);
     if (runner?.effects?.areStored) noteTrigger(ref);
@@ -144,9 +130,9 @@ class Hooks implements Timers<AnyRef>, Delivery<AnyRef> {
 
 function _relay(
   this: System,
-  source: AnyRef | undefined,
-  target: AnyRef,
-  event: Event,
+  source: Ref | undefined,
+  target: Ref,
+  event: AnyEvent,
 ): void {
   const hooks = this[HOOKS], { runner } = hooks;
   if (runner?.intercepts?.(source, target, event)) return;
@@ -158,7 +144,7 @@ function _relay(
   else hooks.deliver(source, target, event);
 }
 
-function _register(this: System, sessionId: string, ref: AnyRef): string {
+function _register(this: System, sessionId: string, ref: Ref): string {
   const { base, tree } = this[HOOKS];
   // XState never reads its own table of actors, and each replaced version of that would keep ended actors from dying young.
   if (!tree) return base._register(sessionId, ref);
@@ -166,17 +152,17 @@ function _register(this: System, sessionId: string, ref: AnyRef): string {
   return sessionId;
 }
 
-function _unregister(this: System, ref: AnyRef): void {
+function _unregister(this: System, ref: Ref): void {
   const { base, ids, runner, tree } = this[HOOKS];
   ids?.delete(ref);
   base._unregister(ref);
   // `stopChild` calls this early, to free the system id. The child still receives its parent's last event.
-  if ((ref as unknown as Actor)._processingStatus === RUNNING) return;
+  if (ref._processingStatus === running) return;
   runner?.ended?.(ref);
   tree?.ended(ref);
 }
 
-function _set(this: System, id: string, ref: AnyRef): void {
+function _set(this: System, id: string, ref: Ref): void {
   const { base, ids, tree } = this[HOOKS];
   if (ids?.set(id, ref)) return;
   const holder = tree && this.get(id);
@@ -185,21 +171,21 @@ function _set(this: System, id: string, ref: AnyRef): void {
 }
 
 function _sendInspectionEvent(this: System, event: Inspected): void {
-  const { base, prepare, runner, isObserved } = this[HOOKS];
+  const { base, prepare, runner } = this[HOOKS];
   const { type } = event;
   // The constructor of each actor sends it, before the actor's first snapshot.
-  if (type === "@xstate.actor") prepare!(event.actorRef, runner!);
-  else if (type === "@xstate.snapshot") {
-    resetMicrosteps(event.actorRef as never);
-  } else if (type === "@xstate.microstep") {
+  if (type === "@xstate.actor") prepare!(event.actorRef as Ref, runner!);
+  else if (type === "@xstate.snapshot") resetMicrosteps(event.actorRef);
+  else if (type === "@xstate.microstep") {
     followMicrostep(event as never);
     runner!.microstep?.(event);
   }
-  if (isObserved || type === "@xstate.actor") base._sendInspectionEvent(event);
+  // The observers of a durable actor would see steps that are never stored.
+  if (!runner!.effects?.areStored) base._sendInspectionEvent(event);
 }
 
 function systemOf(ref: object): System {
-  return (ref as Actor).system;
+  return (ref as Ref).system as System;
 }
 
 function hook(system: System, base: Base, ids?: OwnIds): Hooks {
@@ -237,32 +223,26 @@ export function treeHooksOf(ref: AnyRef): TreeHooks | undefined {
 
 /** Gives the system of `root` to a runner. With `ids`, the actor gets a view of its tree's system for that. */
 export function hookRunner(
-  root: AnyRef,
+  root: Ref,
   runner: Runner,
   prepare: NonNullable<Hooks["prepare"]>,
   ids: OwnIds | undefined,
 ): void {
-  const system = ids ? viewFor(root as never, ids) : systemOf(root);
-  const hooks = hooksOf(system), { effects } = runner;
+  const system = ids ? viewFor(root, ids) : systemOf(root);
+  const hooks = hooksOf(system);
   hooks.runner = runner;
   hooks.prepare = prepare;
   system._sendInspectionEvent = _sendInspectionEvent;
-  if (!effects) return;
-  hooks.isObserved = false;
-  // The observers of a durable actor would see steps that are never stored.
-  if (effects.areStored) return;
-  const { inspect } = system;
-  system.inspect = (observer) => (hooks.isObserved = true, inspect(observer));
 }
 
 export function runnerOf(ref: AnyRef): Runner | undefined {
   return (ref.system as Partial<System>)[HOOKS]?.runner;
 }
 
-function viewFor(actor: Actor, ids: OwnIds): System {
-  const shared = actor.system, view: System = Object.create(shared);
+function viewFor(actor: Ref, ids: OwnIds): System {
+  const shared = systemOf(actor), view: System = Object.create(shared);
   view.shared = shared;
-  view.get = ids.get;
+  view.get = ids.get as System["get"];
   view.getAll = ids.getAll;
   hook(view, shared, ids);
   return actor.system = actor._actorScope.system = view;
@@ -281,7 +261,7 @@ export function replaceLookup(
 /** Passes each new actor of a system without a runner to `created`, before its first snapshot. */
 export function onCreation(ref: AnyRef, created: (ref: AnyRef) => void): void {
   const system = systemOf(ref), { _sendInspectionEvent: original } = system;
-  system._sendInspectionEvent = (event) => {
+  system._sendInspectionEvent = (event: Inspected) => {
     if (event.type === "@xstate.actor") created(event.actorRef);
     original.call(system, event);
   };

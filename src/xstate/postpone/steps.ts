@@ -6,7 +6,6 @@
  * @module
  */
 import { crashEventType } from "../crash.ts";
-import type { AnyRef } from "../logic.ts";
 import type { Machine, PostponedEvents, Release } from "./queue.ts";
 import { isAsking } from "./transition.ts";
 import {
@@ -20,27 +19,14 @@ import { recorderOf } from "../witness.ts";
 import { stateOf } from "../actor_state.ts";
 import { selectingWith, taking } from "../machine_hooks.ts";
 import { limitedStep } from "../steps.ts";
+import type { Ref } from "../private_types.ts";
 
-interface Queued {
-  value: Event;
-  readonly next: Queued | null;
-}
-
-interface Actor extends Machine {
+/** The actor of a machine. */
+type Actor = Ref & Machine & {
   readonly logic: {
     readonly root: { readonly machine: MachineSnapshot["machine"] };
   };
-  readonly system: {
-    readonly scheduler: {
-      schedule(...timer: [Actor, Actor, Event, ms: number, id: string]): void;
-      cancel(source: Actor, id: string): void;
-    };
-  };
-  readonly mailbox: {
-    readonly _current: Queued | null;
-  };
-  _stopProcedure(): unknown;
-}
+};
 
 /** The type and the id of the timer that ends a pause between redirects, and the length of that pause in ms. */
 const RESUME = "rookery.postponed", RESUME_MS = 100;
@@ -79,7 +65,7 @@ export function watchPostponed(ref: object, events: PostponedEvents): void {
     else if (!events.hold(actor, event)) {
       step(event);
       if (!isStepwise && events.ready(actor)) stepped(event);
-    } else recorderOf(actor)?.untaken(ref as AnyRef, event, "postponed");
+    } else recorderOf(actor)?.untaken(actor, event, "postponed");
     if (!isStepwise) runReady(actor, events, run);
   };
   actor._stopProcedure = () => {
