@@ -5,6 +5,7 @@ import {
   ADDED_REPLY,
   type EncodeOptions,
   encodeValue,
+  withReplyHooks,
 } from "../../../src/wire/values/encode.ts";
 import { callsOf } from "../../support/count_calls.ts";
 import { tries } from "../../support/sim_scenario.ts";
@@ -35,12 +36,14 @@ Deno.test("the converter writes the same text as the encoder, and leads to the s
     hasReplies: fc.boolean(),
     percent: fc.nat(100),
   });
+  const writeReply = (value: object) => ADDED_REPLY in value ? 0 : undefined;
   fc.assert(
     fc.property(randomValues(withToJson), choices, (value, choice) => {
       const options: EncodeOptions = {
-        references,
+        references: choice.hasReplies
+          ? withReplyHooks(references, { writeReply })
+          : references,
         lenient: choice.lenient,
-        ...choice.hasReplies && { replies: () => ["r", 0] },
       };
       const { length } = outcomeOf(value, options);
       const part = Math.floor(length * choice.percent / 100);
