@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { NodeNotification } from "../../api/events.ts";
 import type { SavingStore } from "../../durable/saving_store.ts";
 import type { KeyedCounters } from "../../metrics/keyed_counters.ts";
 import type { Clock } from "../../ports/world.ts";
@@ -26,6 +27,7 @@ export interface SavedParts {
   /** Finds or starts a key. Undefined if that is up to another host, or must wait for the others. */
   reach(id: string): KeyedRecipient | Refusal | undefined;
   mayStart(id: string): boolean;
+  publish(notification: NodeNotification): void;
   /** Reports that the row of a key can't be read or written. */
   failed(id: string, error: unknown): void;
 }

@@ -5,18 +5,14 @@
  *
  * @module
  */
-import type { SavingStore } from "../../durable/saving_store.ts";
-import type { Clock } from "../../ports/world.ts";
 import { outsideTraces } from "../../protocol/tracing.ts";
+import type { SavedParts } from "./parts.ts";
 
 /** How long a host that has just started may take to get its first lease or to connect, in ms. */
 const OPENING_MS = 5_000;
 
 export class Strangers {
-  readonly #type: string;
-  readonly #store: SavingStore;
-  readonly #clock: Clock;
-  readonly #warn: (message: string) => void;
+  readonly #parts: SavedParts;
   /**
    * For each other host, the timer of its warning. It is cleared once the host has both a lease and a connection, since a
    * pause or a network partition takes one of them away again.
@@ -24,25 +20,17 @@ export class Strangers {
   readonly #timers = new Map<string, unknown>();
   #isClosed = false;
 
-  constructor(
-    type: string,
-    store: SavingStore,
-    clock: Clock,
-    warn: (message: string) => void,
-  ) {
-    this.#type = type;
-    this.#store = store;
-    this.#clock = clock;
-    this.#warn = warn;
+  constructor(parts: SavedParts) {
+    this.#parts = parts;
   }
 
   /** Call it when hosts or leases have changed. */
   review(): void {
-    const { lease, access } = this.#store, clock = this.#clock;
+    const { store: { lease, access }, clock, copies } = this.#parts;
     const knowsLeases = lease.isHeld && !access.health.isFailing;
     const connected = this.#connected, { others } = lease;
     const leased = others.filter(({ saved, isStale, isTaking }) =>
-      saved?.includes(this.#type) && isTaking && !isStale
+      saved?.includes(copies.type.name) && isTaking && !isStale
     ).map(({ node }) => node);
     const all = knowsLeases && !this.#isClosed ? [...connected, ...leased] : [];
     for (const [node, timer] of this.#timers) {
@@ -53,7 +41,7 @@ export class Strangers {
     for (const node of all) {
       const timer = this.#timers.get(node) ??
         outsideTraces(() =>
-          clock.setTimeout(() => this.#warn(this.#messageOf(node)), OPENING_MS)
+          clock.setTimeout(() => this.#warn(node), OPENING_MS)
         );
       this.#timers.set(node, timer);
       const hasLease = others.some((other) => other.node === node);
@@ -67,12 +55,15 @@ export class Strangers {
   }
 
   get #connected(): readonly string[] {
-    return this.#store.savers().filter((node) => node !== this.#store.node);
+    const { store } = this.#parts;
+    return store.savers().filter((node) => node !== store.node);
   }
 
-  #messageOf(node: string): string {
-    return this.#connected.includes(node)
-      ? `${node} saves ${this.#type} too, but has no lease in this node's store. If it has another store, keys can be loaded with outdated states. Give all nodes that host a type the same store`
-      : `${node} saves ${this.#type} in the same store, but isn't connected to this node, so calls for the keys that it runs time out. Give all hosts the same distribution.cookie and a way to find each other, or make the type durable`;
+  #warn(node: string): void {
+    const { copies: { type: { name } }, publish } = this.#parts;
+    const message = this.#connected.includes(node)
+      ? `${node} saves ${name} too, but has no lease in this node's store. If it has another store, keys can be loaded with outdated states. Give all nodes that host a type the same store`
+      : `${node} saves ${name} in the same store, but isn't connected to this node, so calls for the keys that it runs time out. Give all hosts the same distribution.cookie and a way to find each other, or make the type durable`;
+    publish({ type: "store_warning", message });
   }
 }

@@ -12,10 +12,12 @@ Deno.test("a host without a lease in this store is reported once, after 5 s, how
     savers: () => ["a", "b", "c"],
   };
   const strangers = new Strangers(
-    "room",
-    store,
-    clock,
-    (text) => warned.push(text[0]!),
+    {
+      store,
+      clock,
+      copies: { type: { name: "room" } },
+      publish: ({ message }: any) => warned.push(message[0]),
+    } as any,
   );
   const counts = [3_000, 3_000, 6_000].map((ms) => {
     strangers.review();
