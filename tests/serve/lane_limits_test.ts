@@ -20,7 +20,7 @@ const take = (lanes: Lanes, step: Step) =>
   lanes.begin(step, "id", "add", {} as never)("snapshot");
 
 scenario(
-  "skipped numbers stay skipped through a move, and no host takes them for processed",
+  "skipped numbers stay skipped through a move",
   (seed) => {
     const random = randomOf(seed), lanes = lanesOf(), taken = new Set<number>();
     let last = 0;
@@ -32,15 +32,11 @@ scenario(
       take(lanes, step(n));
     }
     const moved = lanesOf(packed(lanes));
-    const earlier = lanesOf(
-      packed(lanes).map((lane) => lane.slice(0, 6) as never),
-    );
     for (let n = 1; n <= last; n++) {
       const expected = taken.has(n) ? "snapshot" : { turn: "passed" };
       for (const each of [lanes, moved]) {
         assert.deepEqual(each.find(step(n), "add"), expected);
       }
-      assert(taken.has(n) || earlier.find(step(n), "add") !== "snapshot");
     }
   },
   { count: 32 },

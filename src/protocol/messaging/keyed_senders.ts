@@ -13,7 +13,7 @@ export const SENDERS_MIN = 1_024, SENDERS_MAX = 32_768;
 
 const RECENT_SECONDS = 60;
 
-/** Hosts of 0.4.0 ignore and omit `age`, which is in seconds. */
+/** `age` is in seconds. */
 export type PackedSenders =
   readonly (readonly [sender: string, n: number, age?: number])[];
 
