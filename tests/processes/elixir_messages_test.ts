@@ -60,22 +60,20 @@ Deno.test("a broadcast that has a described tag but doesn't fit is reported once
   );
 });
 
-Deno.test("a described field named type gets one warning", async () => {
+Deno.test("a described field named type is refused, and leaves its name free", async () => {
   await using nodes = await pair();
-  const { a } = nodes, fields = { type: t.text }, idle = createMachine({});
-  a.spawn("mailer", idle, { erlang: { spawned: fields } });
-  a.host("room", idle, { store: false, erlang: { hosted: fields } });
-  a.process(`mailer@${a.name}`, { called: fields });
-  a.pubsub("Shop.PubSub", { ...orders, spawned: fields, published: fields });
-  await nodes.pass(5_000);
-  assert.deepEqual(
-    eventsOf(nodes.cluster.members[0], "distribution_warning").filter((
-      { reason },
-    ) => reason === "reserved_field").map(({ message }) =>
-      message.split('"')[1]
-    ).sort(),
-    ["called", "hosted", "published", "spawned"],
-  );
+  const { a } = nodes, idle = createMachine({});
+  const erlang = { mail: { type: t.text } };
+  const calls = [
+    () => a.spawn("mailer", idle, { erlang }),
+    () => a.host("room", idle, { store: false, erlang }),
+    () => a.process(`mailer@${a.name}`, erlang),
+    () => a.pubsub("Shop.PubSub", { ...orders, ...erlang }),
+  ];
+  for (const call of calls) assert.throws(call, /^TypeError: .*"mail".*Rename/);
+  a.spawn("mailer", idle);
+  a.host("room", idle, { store: false });
+  await nodes.settle(a.actor("room", "1").snapshot());
 });
 
 Deno.test("a float in a function's argument is a number in JSON, and stays a float in the result", async () => {

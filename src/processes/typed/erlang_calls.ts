@@ -45,10 +45,6 @@ export class ErlangCalls implements EventReader {
     this.#dropped = dropped;
   }
 
-  get mistakes(): readonly string[] {
-    return this.#events.mistakes;
-  }
-
   read(term: Term, isCall: boolean): ErlangCall | undefined {
     if (!(term instanceof Tuple) || term.elements.length > 3) return undefined;
     const [first, second, third] = term.elements;

@@ -33,26 +33,22 @@ interface Shape {
 
 /** Converts the messages for an actor to events. */
 export interface EventReader {
-  /** What is wrong with the description of the events. */
-  readonly mistakes?: readonly string[];
   read(term: Term, isCall: boolean): Message | undefined;
   replyTo(type: string): AnyTermType | undefined;
 }
 
 export class EventTerms implements EventReader {
-  readonly mistakes: readonly string[];
   readonly #shapes: ReadonlyMap<string, Shape>;
 
+  /** @throws {TypeError} If a field is named `type`. */
   constructor(shapes: EventShapes) {
-    this.mistakes = Object.keys(shapes).filter((type) =>
-      "type" in shapes[type]!
-    ).map((type) =>
-      `The Erlang message ${
-        JSON.stringify(type)
-      } has a field named "type", which replaces the type of its event. Rename the field`
-    );
     this.#shapes = new Map(
       Object.entries(shapes).map(([type, { reply, ...fields }]) => {
+        if ("type" in fields) {
+          throw new TypeError(
+            `The Erlang message "${type}" has a field named "type", which would replace the type of its event. Rename the field`,
+          );
+        }
         const isTuple = Object.keys(fields).length > 0;
         const term = isTuple ? t.tuple(type, fields) : atomOf(type);
         return [type, { term, reply }];
