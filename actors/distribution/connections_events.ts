@@ -86,13 +86,9 @@ export type ConnectionsNotification =
   };
 
 /** An attempt to connect failed. */
-export interface ConnectFailed {
+export interface ConnectFailed extends ConnectionOutput {
   readonly type: "connect.failed";
   readonly node: string;
-  /** The reason in one word. */
-  readonly reason: string;
-  /** The cause and what to do, if more is known than the reason. */
-  readonly advice?: string;
   /** Duration of the attempt, in ms. */
   readonly durationMs: number;
   /** Whether the failure is not worth a report: its reason was reported before, or the node may be about to start. */

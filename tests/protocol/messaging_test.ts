@@ -246,9 +246,11 @@ Deno.test("a broadcast whose members have all ended is dropped once for each, an
   const { messaging, delivered, dropped } = loneNode();
   const ended = [2, 3].map((id) => new Pid("a@h", id, 0, 1));
   const broadcast = `[0,1,${broadcastAddress("jobs", ended)},{"type":"all"}]`;
-  assert(
-    messaging.received("b@h", `[${broadcast},[0,2,"room",{"type":"one"}]]`),
+  assert.equal(
+    messaging.receive("b@h", JSON.parse(broadcast), false),
+    undefined,
   );
+  messaging.receive("b@h", [0, 2, "room", { type: "one" }], false);
   assert.deepEqual(dropped, Array(2).fill("all to group jobs: noproc"));
   assert.deepEqual(delivered, [{ type: "one" }]);
 });

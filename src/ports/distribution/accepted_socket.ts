@@ -16,18 +16,10 @@ export class AcceptedSocket {
     this.#socket = socket;
   }
 
-  get isClaimed(): boolean {
-    return this.#owner !== undefined;
+  /** Undefined until it is claimed. */
+  get owner(): TcpAcceptedHandlers | undefined {
+    return this.#owner;
   }
-
-  /** Forwards the socket's events to the owner. */
-  readonly handlers: TcpAcceptedHandlers = {
-    received: (bytes) => this.#owner?.received(bytes),
-    drained: () => this.#owner?.drained(),
-    closed: (failure) => this.#owner?.closed(failure),
-    exiting: () => this.#owner?.exiting?.(),
-    unsent: () => this.#owner?.unsent?.(),
-  };
 
   /**
    * Makes `owner` receive the socket's events from now on.

@@ -56,7 +56,7 @@ export function listenerPort(spec: ListenerPortSpec): Logic<never, unknown> {
           const accepted = new AcceptedSocket(socket);
           const event = { socket: accepted, address, port };
           deliver(path, { type: "socket.accepted", ...event });
-          return accepted.isClaimed ? accepted.handlers : undefined;
+          return accepted.owner;
         },
         failed: ({ code, message }) =>
           up({ type: "listener.refused", reason: code, message }),

@@ -4,6 +4,7 @@
  * @module
  */
 import type { TlsOptions, World } from "../world.ts";
+import { exchange } from "./exchange.ts";
 
 interface GetOptions {
   /** An `http:` or `https:` URL. */
@@ -32,44 +33,30 @@ export function getText(
   onAnswer: (answer: Got) => void,
 ): Disposable {
   const isSecure = url.protocol === "https:";
-  const chunks: Uint8Array[] = [];
-  let length = 0;
-  const socket = tcp.connect({
+  const to = {
     host: url.hostname.replace(/^\[|\]$/g, ""),
     port: Number(url.port) || (isSecure ? 443 : 80),
     ...(isSecure && { tls }),
-  }, {
-    opened: () => {},
-    received(bytes) {
-      chunks.push(bytes);
-      length += bytes.length;
-      if (length <= answerBytesMax) return;
-      socket.destroy();
-      onAnswer({
-        refused: "too_large",
-        message: `the answer exceeds ${answerBytesMax} bytes`,
-      });
-    },
-    drained: () => {},
-    closed(failure) {
-      onAnswer(
-        failure
-          ? { refused: failure.code, message: failure.message }
-          : answerIn(chunks),
-      );
-    },
-  });
+  };
   const lines = Object.entries({ host: url.host, ...headers })
     .map(([name, value]) => `${name}: ${value}\r\n`).join("");
   const request = `GET ${url.pathname}${url.search} HTTP/1.0\r\n${lines}\r\n`;
-  socket.write(new TextEncoder().encode(request));
-  return { [Symbol.dispose]: () => socket.destroy() };
+  return exchange(tcp, to, {
+    request: new TextEncoder().encode(request),
+    isEnough: ({ length }) => length > answerBytesMax,
+    done(bytes, failure) {
+      if (!failure) return onAnswer(answerIn(bytes));
+      onAnswer({ refused: failure.code, message: failure.message });
+    },
+  });
 }
 
-function answerIn(chunks: readonly Uint8Array[]): Got {
-  const decoder = new TextDecoder();
-  const text = chunks.map((chunk) => decoder.decode(chunk, { stream: true }))
-    .join("") + decoder.decode();
+function answerIn(bytes: Uint8Array): Got {
+  if (bytes.length > answerBytesMax) {
+    const message = `the answer exceeds ${answerBytesMax} bytes`;
+    return { refused: "too_large", message };
+  }
+  const text = new TextDecoder().decode(bytes);
   const [, status] = /^HTTP\/1\.[01] (\d{3})\b/.exec(text) ?? [];
   const end = text.indexOf("\r\n\r\n");
   if (status === undefined || end < 0) {

@@ -17,7 +17,6 @@ import {
   decodeBeginning,
   type DistributionMessage,
   isActorMessages,
-  splitActorMessages,
 } from "../../wire/distribution/mod.ts";
 import {
   atom,
@@ -30,6 +29,7 @@ import {
   tuple,
 } from "../../wire/etf/mod.ts";
 import { encodeValue } from "../../wire/values/encode.ts";
+import { sendBack } from "../../protocol/distribution/route.ts";
 import { tooLargeText } from "../../protocol/distribution/too_large.ts";
 
 interface Receiver {
@@ -68,25 +68,25 @@ export function failOversized(
   );
 }
 
-/** `src/protocol/messaging/peer.ts` describes the messages. */
+/** A large message is alone in its frame. `src/protocol/messaging/peer.ts` describes the messages. */
 function failActorMessage(
   node: string,
   beginning: Uint8Array,
   why: string,
   { registry, messaging, dropped }: Receiver,
 ): readonly Effect[] | undefined {
-  const { complete, rest } = splitActorMessages(beginning);
+  const rest = new TextDecoder().decode(beginning.subarray(2));
   const [, kind, id, name] = /^\[([0-4]),(\d+),(?:"([^"\\]*)",)?/.exec(rest) ??
     [];
   if (kind === undefined) return undefined;
-  if (!messaging.received(node, complete)) return undefined;
   const isReply = kind === "3" || kind === "4";
   const what = isReply ? "reply" : "message";
   const text = tooLargeText(what, node, registry.node, why);
-  const json = `[4,${id},"error",${encodeValue(new RangeError(text))}]`;
+  const json = `[4,${Number(id)},"error",${encodeValue(new RangeError(text))}]`;
   if (isReply) {
     dropped(registry.node, "reply", "invalid", text);
-    return messaging.received(node, `[${json}]`) ? [] : undefined;
+    messaging.receive(node, JSON.parse(json), true);
+    return [];
   }
   const [, type = "message"] = /^[^{]*\{"type":"([^"\\]*)"/.exec(rest) ?? [];
   dropped(name ?? registry.node, type, "invalid", text);
@@ -119,11 +119,7 @@ function failSignal(
         // `rpc:sbcast` counts the node as bad after this answer. To a C node it is invalid, which also ends its wait.
         const failure = tuple(atom("nonexisting_name"), reason);
         const answer = toTerm(tuple(atom("rex"), atom(registry.node), failure));
-        registry.post(
-          { type: "send", to: first, message: answer },
-          node,
-          "answer",
-        );
+        sendBack(registry, first, answer);
         return registry.settle();
       }
       const call = parseMessage(new Tuple<Term>([...payload.elements, null]));

@@ -12,10 +12,9 @@ import {
 import type { ProcessAccess } from "../access.ts";
 import type { Down, Outcome } from "../../protocol/distribution/effects.ts";
 import { badRpcOf } from "../../protocol/distribution/system_processes.ts";
-import {
-  type Address,
-  type NamedProcess,
-  nodeOf,
+import type {
+  Address,
+  NamedProcess,
 } from "../../protocol/distribution/route.ts";
 import { sendable } from "../../protocol/distribution/sendable.ts";
 import {
@@ -93,14 +92,14 @@ export class ProcessHandle implements RemoteActor {
   }
 
   #isReady(): boolean {
-    return !this.#access.registry.connections.isBusy(nodeOf(this.address));
+    return !this.#access.registry.connections.isBusy(this.address.node);
   }
 
   #refuseIfFull(): void {
     const { hasEnded, registry } = this.#access;
     if (hasEnded) throw this.#failure("reach", "stopped");
-    if (registry.connections.isFull(nodeOf(this.address))) {
-      registry.connections.unsent.add("queue_full", nodeOf(this.address));
+    if (registry.connections.isFull(this.address.node)) {
+      registry.connections.unsent.add("queue_full", this.address.node);
       throw this.#failure("reach", "busy");
     }
   }

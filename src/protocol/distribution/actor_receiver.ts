@@ -7,7 +7,7 @@ import type { Pid, Term } from "../../wire/etf/mod.ts";
 import type { Down, Outbox, ProcessEvent } from "./effects.ts";
 import { type ParsedMessage, parseMessage } from "./message_kinds.ts";
 import type { LocalProcess, Receiver } from "./process_table.ts";
-import type { Route } from "./route.ts";
+import { type Route, sendBack } from "./route.ts";
 
 export interface ActorSpec {
   readonly name: string;
@@ -46,14 +46,12 @@ export class ActorReceiver implements Receiver {
   /** Delivers a call, a cast or another message. Declines requests of OTP's tools on the actor's behalf. */
   message(message: Term, own: LocalProcess): void {
     const parsed = parseMessage(message);
-    if (parsed.type !== "declined") {
-      const typed = this.#typed;
-      if (!typed) return this.#deliver(parsed, own);
-      const deliver = () => typed(parsed);
-      return this.#outbox.push({ to: "typed_actor", deliver });
+    if (parsed.type === "declined") {
+      return sendBack(this.#route, parsed.to, parsed.answer);
     }
-    const { to, answer } = parsed;
-    this.#route.post({ type: "send", to, message: answer }, to.node, "answer");
+    const typed = this.#typed;
+    if (!typed) return this.#deliver(parsed, own);
+    this.#outbox.push({ to: "typed_actor", deliver: () => typed(parsed) });
   }
 
   down(down: Down, own: LocalProcess): void {

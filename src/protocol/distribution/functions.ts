@@ -11,7 +11,7 @@ import { Atom, type Pid, type Term, Tuple } from "../../wire/etf/mod.ts";
 import type { ConnectionQueues } from "./connection_queues.ts";
 import { answerTo, isTagged, parseMessage } from "./message_kinds.ts";
 import type { Numbering } from "./numbering.ts";
-import type { Route } from "./route.ts";
+import { type Route, sendBack } from "./route.ts";
 import { plainRequestIn } from "./system_processes.ts";
 
 /** The result of a function, or the reason of its error. */
@@ -76,11 +76,7 @@ export class Functions {
     const [, module, name, args] = request.elements;
     this.#call(module, name, args, (outcome) => {
       const answer = answerTo(tag, outcome.ok ? outcome.value : bad(outcome));
-      this.#route.post(
-        { type: "send", to, message: answer },
-        to.node,
-        "answer",
-      );
+      sendBack(this.#route, to, answer);
     });
     return true;
   }

@@ -27,13 +27,7 @@ import type { Claim } from "./simultaneous_connects.ts";
 export type { HandshakeFrame, StatusWord };
 
 /** This node, as it presents itself in handshakes. */
-export interface Us {
-  /** The name, `name@host`. */
-  readonly node: string;
-  /** Tells incarnations of the node apart; 32 bits. */
-  readonly creation: number;
-  /** Supported features. */
-  readonly flags: bigint;
+export interface Us extends Them {
   /** Secret that all nodes of the cluster share. */
   readonly cookie: Secret;
 }
@@ -51,11 +45,6 @@ export interface Them {
 /** The first frame of the connecting node. */
 export function nameFrame({ node, creation, flags }: Us): NameFrame {
   return { type: "name", flags, creation, name: node };
-}
-
-/** Answers a name, or the question whether an older connection is gone. */
-export function statusFrame(status: StatusWord): HandshakeFrame {
-  return { type: "status", status };
 }
 
 /** The challenge of the node that was connected to. */

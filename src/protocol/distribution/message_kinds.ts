@@ -37,28 +37,30 @@ export const unsupported: Term = new Tuple([
 
 export function parseMessage(message: Term): ParsedMessage {
   const elements = message instanceof Tuple ? message.elements : [];
-  const [head, second, third, fourth] = elements;
-  if (head instanceof Atom) {
-    const { length } = elements;
-    switch (head.name) {
-      case "$gen_call":
-        if (length !== 3 || third === undefined) break;
-        return callOf(second, third) ?? info(message);
-      case "$gen_cast":
-        if (length !== 2 || second === undefined) break;
-        return { type: "cast", request: second };
-      // `:sys.get_state/1` and similar functions.
-      case "system":
-        if (length !== 3) break;
-        return declined(second) ?? info(message);
-      // `IO.puts/2` to a process that is no I/O device.
-      case "io_request":
-        if (length !== 4 || !(second instanceof Pid)) break;
-        if (third === undefined || fourth === undefined) break;
-        return { type: "declined", to: second, answer: ioError(third) };
+  const [head, second, third] = elements, { length } = elements;
+  if (isAtom(head, "$gen_cast") && length === 2) {
+    return { type: "cast", request: second! };
+  }
+  const isPair = second instanceof Tuple && second.elements.length === 2;
+  const [from, tag] = isPair ? second.elements : [];
+  if (length === 3 && from instanceof Pid) {
+    if (isAtom(head, "$gen_call")) {
+      return { type: "call", from, tag: tag!, request: third! };
+    }
+    // `:sys.get_state/1` and similar functions.
+    if (isAtom(head, "system")) {
+      return {
+        type: "declined",
+        to: from,
+        answer: answerTo(tag!, unsupported),
+      };
     }
   }
-  return info(message);
+  // `IO.puts/2` to a process that is no I/O device.
+  if (isAtom(head, "io_request") && length === 4 && second instanceof Pid) {
+    return { type: "declined", to: second, answer: ioError(third!) };
+  }
+  return { type: "info", message };
 }
 
 /** The reply to a call. */
@@ -93,33 +95,6 @@ export function isTagged(
 ): term is Tuple {
   return term instanceof Tuple && term.elements.length >= length &&
     isAtom(term.elements[0], name);
-}
-
-function callOf(
-  caller: Term | undefined,
-  request: Term,
-): ParsedMessage | undefined {
-  const { from, tag } = callerOf(caller);
-  if (!from || tag === undefined) return undefined;
-  return { type: "call", from, tag, request };
-}
-
-function declined(caller: Term | undefined): ParsedMessage | undefined {
-  const { from, tag } = callerOf(caller);
-  if (!from || tag === undefined) return undefined;
-  return { type: "declined", to: from, answer: answerTo(tag, unsupported) };
-}
-
-function callerOf(
-  caller: Term | undefined,
-): { readonly from?: Pid; readonly tag?: Term } {
-  if (!(caller instanceof Tuple) || caller.elements.length !== 2) return {};
-  const [from, tag] = caller.elements;
-  return from instanceof Pid ? { from, tag } : {};
-}
-
-function info(message: Term): ParsedMessage {
-  return { type: "info", message };
 }
 
 function ioError(replyAs: Term): Term {

@@ -15,10 +15,6 @@ export interface NamedProcess {
   readonly node: string;
 }
 
-export function nodeOf({ node }: Address): string {
-  return node;
-}
-
 /** What to do with a message that can't be sent at once. */
 export type Urgency =
   /** Drops it if there is no connection, since it only reacts to a message from there. */
@@ -32,6 +28,11 @@ export type Urgency =
 export interface Route {
   /** Sends a message to a node, which may be this one. Messages to one node with the same urgency stay in order. */
   post(message: OutgoingMessage<Term>, node: string, urgency: Urgency): void;
+}
+
+/** Sends a message that reacts to one from the node of `to`. */
+export function sendBack(route: Route, to: Pid, message: Term): void {
+  route.post({ type: "send", to, message }, to.node, "answer");
 }
 
 /** Common exit reasons. */

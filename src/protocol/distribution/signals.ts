@@ -18,7 +18,7 @@ import { isTagged } from "./message_kinds.ts";
 import type { Monitors } from "./monitors.ts";
 import { needsReport, type Undelivered } from "./undelivered.ts";
 import type { ProcessTable } from "./process_table.ts";
-import { reason, type Route } from "./route.ts";
+import { reason, type Route, sendBack } from "./route.ts";
 import {
   isSystemProcess,
   plainRequestIn,
@@ -120,10 +120,7 @@ function deliverByName(
     return;
   }
   const { to } = answer;
-  if (typeof to !== "string") {
-    const send = { type: "send", to, message: answer.message } as const;
-    return route.post(send, to.node, "answer");
-  }
+  if (typeof to !== "string") return sendBack(route, to, answer.message);
   const cast = { from: client, to, message: answer.message };
   route.post({ type: "reg_send", ...cast }, from, "answer");
 }
@@ -146,8 +143,7 @@ function relay(message: Term, { table, route, node }: Local): boolean {
   if (own && isSend) return true;
   const here = new Atom(node);
   const result = own ? here : new Tuple([new Atom("nonexisting_name"), name]);
-  const answer = new Tuple<Term>([tag, here, result]);
-  route.post({ type: "send", to: from, message: answer }, from.node, "answer");
+  sendBack(route, from, new Tuple<Term>([tag, here, result]));
   return true;
 }
 

@@ -4,7 +4,6 @@
  * @module
  */
 import { utf8Of } from "../pool.ts";
-import { utf8Text } from "../text.ts";
 import { FrameTag } from "./form.ts";
 
 /** Space for the length, and the tag. */
@@ -23,28 +22,4 @@ export function encodeActorMessages(messages: string): Uint8Array<ArrayBuffer> {
 
 export function isActorMessages(frame: Uint8Array): boolean {
   return frame[0] === FrameTag.ACTOR_MESSAGES;
-}
-
-/** Returns the JSON array in a frame; undefined if it is not UTF-8. */
-export function decodeActorMessages(frame: Uint8Array): string | undefined {
-  return utf8Text(frame, 1);
-}
-
-/**
- * Splits the beginning of a frame into a JSON array of its complete messages, and the beginning of the next one. That
- * is also the last: senders end a frame after a large message.
- */
-export function splitActorMessages(
-  beginning: Uint8Array,
-): { readonly complete: string; readonly rest: string } {
-  const text = new TextDecoder().decode(beginning.subarray(2));
-  let depth = 0, end = 0;
-  for (
-    const { 0: token, index } of text.matchAll(/"(?:[^"\\]|\\.)*"?|[[\]]/g)
-  ) {
-    if (token === "[") depth++;
-    if (token === "]" && --depth === 0) end = index + 1;
-  }
-  const rest = text.slice(end === 0 ? 0 : end + 1);
-  return { complete: `[${text.slice(0, end)}]`, rest };
 }

@@ -8,6 +8,7 @@
  */
 import { createHash, timingSafeEqual } from "node:crypto";
 import type { Secret } from "../secret.ts";
+import { isLatin1 } from "../text.ts";
 
 export const DIGEST_BYTES = 16;
 
@@ -32,11 +33,4 @@ export function challengeDigest(cookie: Secret, challenge: number): Uint8Array {
 /** Compares two digests in constant time. */
 export function digestsEqual(ours: Uint8Array, theirs: Uint8Array): boolean {
   return ours.length === theirs.length && timingSafeEqual(ours, theirs);
-}
-
-function isLatin1(text: string): boolean {
-  for (let i = 0; i < text.length; i++) {
-    if (text.charCodeAt(i) > 0xff) return false;
-  }
-  return true;
 }

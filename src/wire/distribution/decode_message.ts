@@ -4,18 +4,15 @@
  * @module
  */
 import {
-  BYTES_MAX,
   type DecodeLimits,
-  DEPTH_MAX,
-  ELEMENTS_MAX,
   type EtfErrorCode,
-  INFLATED_BYTES_MAX,
+  withDefaults,
 } from "../etf/limits.ts";
 import { Tag, VERSION } from "../etf/tags.ts";
 import { type Term, Tuple } from "../etf/term.ts";
 import { TermDecoder } from "../etf/term_decoder.ts";
 import { ByteReader } from "../reader.ts";
-import { accept, refuse, type Result } from "../result.ts";
+import { refuse, type Result } from "../result.ts";
 import { controlShapes } from "./control.ts";
 import { FrameTag } from "./form.ts";
 import type { DistributionMessage } from "./message.ts";
@@ -35,13 +32,6 @@ type MessageLimits = Omit<DecodeLimits, "inflatedBytesMax">;
 
 type Reader = ByteReader<MessageErrorCode>;
 
-const defaults: Required<DecodeLimits> = {
-  bytesMax: BYTES_MAX,
-  inflatedBytesMax: INFLATED_BYTES_MAX,
-  depthMax: DEPTH_MAX,
-  elementsMax: ELEMENTS_MAX,
-};
-
 /**
  * Decodes the body of a non-empty frame, in either form. Only checks the types of the elements. Messages with unknown
  * operations become `unknown`, and their payload is skipped.
@@ -53,17 +43,15 @@ export function decodeMessage(
   limits?: MessageLimits,
   isOwned = false,
 ): Result<DistributionMessage, MessageErrorCode> {
-  const all = limits === undefined ? defaults : { ...defaults, ...limits };
+  const all = withDefaults(limits);
   if (body.length > all.bytesMax) return refuse("too_large", all.bytesMax);
   const reader: Reader = new ByteReader(body, 0, isOwned);
   const isPassThrough = readForm(reader);
   // The decoder's error codes are a subset of these.
   const terms = new TermDecoder(reader as ByteReader<EtfErrorCode>, all);
   const message = readMessage(reader, isPassThrough, terms);
-  if (reader.error !== undefined) return { ok: false, error: reader.error };
-  return message === undefined
-    ? refuse("bad_control", isPassThrough ? 2 : 3)
-    : accept(message);
+  if (!message) reader.fail("bad_control", isPassThrough ? 2 : 3);
+  return reader.result(message!);
 }
 
 /** Reads the header. Returns whether each term begins with a version byte. */
@@ -94,7 +82,7 @@ function readMessage(
   const payload = shape.hasPayload
     ? readPayload(reader, isPassThrough, terms)
     : null;
-  if (reader.remaining > 0) reader.fail("trailing_bytes");
+  reader.end();
   return shape.meaning(elements, payload);
 }
 
@@ -116,7 +104,10 @@ export function decodeBeginning(
   bytes: Uint8Array,
 ): DistributionMessage | undefined {
   const reader: Reader = new ByteReader(bytes);
-  const terms = new TermDecoder(reader as ByteReader<EtfErrorCode>, defaults);
+  const terms = new TermDecoder(
+    reader as ByteReader<EtfErrorCode>,
+    withDefaults(),
+  );
   const message = readMessage(
     reader,
     readForm(reader),
@@ -132,7 +123,7 @@ function readFirstElements(outer: Reader, isPassThrough: boolean): Term {
   const tag = reader.u8();
   if (tag !== Tag.SMALL_TUPLE && tag !== Tag.LIST) return null;
   const count = tag === Tag.LIST ? reader.u32() : reader.u8();
-  const terms = new TermDecoder(reader, defaults);
+  const terms = new TermDecoder(reader, withDefaults());
   const elements: Term[] = [];
   while (elements.length < Math.min(count, 2)) {
     const element = terms.read();

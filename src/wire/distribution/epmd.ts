@@ -11,7 +11,7 @@
  * @module
  */
 import { ByteReader } from "../reader.ts";
-import { accept, type Result } from "../result.ts";
+import type { Result } from "../result.ts";
 import { ByteWriter } from "../writer.ts";
 import {
   type EpmdErrorCode,
@@ -80,10 +80,8 @@ export function decodeEpmdRequest(
 ): Result<EpmdRequest, EpmdErrorCode> {
   const reader = new ByteReader<EpmdErrorCode>(body);
   const request = readRequest(reader);
-  if (reader.remaining > 0) reader.fail("trailing_bytes");
-  return reader.error === undefined
-    ? accept(request)
-    : { ok: false, error: reader.error };
+  reader.end();
+  return reader.result(request);
 }
 
 function readRequest(reader: ByteReader<EpmdErrorCode>): EpmdRequest {

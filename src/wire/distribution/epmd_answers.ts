@@ -165,10 +165,6 @@ function answerOf<Value>(
   reader: ByteReader<EpmdErrorCode>,
   value: Value,
 ): Answer<Value> {
-  if (reader.error === undefined && reader.remaining > 0) {
-    reader.fail("trailing_bytes");
-  }
-  return reader.error === undefined
-    ? accept(value)
-    : { ok: false, error: reader.error };
+  reader.end();
+  return reader.result(value);
 }

@@ -91,8 +91,7 @@ export function readEpmdName(
 ): string {
   const at = reader.offset;
   if (bytes > EPMD_NAME_BYTES_MAX) reader.fail("bad_name", at);
-  const view = reader.view(bytes);
-  const name = utf8Text(view, 0, view.length);
+  const name = utf8Text(reader.view(bytes));
   if (name !== undefined && isShortName(name)) return name;
   reader.fail("bad_name", at);
   return "";
@@ -115,8 +114,7 @@ export function readEpmdNode(reader: ByteReader<EpmdErrorCode>): EpmdNode {
   const extraAt = reader.offset;
   const extraBytes = reader.u16();
   if (extraBytes > EPMD_EXTRA_BYTES_MAX) reader.fail("too_large", extraAt);
-  const extra = reader.view(extraBytes);
-  const epmdAddress = utf8Text(extra, 0, extra.length) ?? "";
+  const epmdAddress = utf8Text(reader.view(extraBytes)) ?? "";
   const node = { port, hidden: type === HIDDEN, highest, lowest, name };
   return isAddress(epmdAddress) ? { ...node, epmdAddress } : node;
 }

@@ -8,7 +8,6 @@
  * @module
  */
 import { ByteWriter } from "../writer.ts";
-import type { WireError } from "../result.ts";
 
 /** The format of a stream. */
 export interface Framing {
@@ -24,11 +23,6 @@ export interface Framing {
    */
   readonly inPieces?: (beginning: Uint8Array) => boolean;
 }
-
-/** Why reading has stopped. */
-type FrameErrorCode =
-  /** A frame exceeds the limit. */
-  "too_large";
 
 /** Space allocated for an incomplete frame, as a multiple of the received part. */
 const ROOM_OF_BEGINNING = 16;
@@ -55,22 +49,20 @@ export class FrameReader {
   #framing: Framing;
   #chunk: Uint8Array = NOTHING;
   #at = 0;
-  /** Position of the chunk in the stream. */
-  #passed = 0;
   #bytesMissing = 0;
   #bytesToSkip = 0;
   #cutFrom = 0;
   /** The received part of an incomplete frame, including its length. */
   #held = new ByteWriter(0);
-  #error: WireError<FrameErrorCode> | undefined;
+  #isRefused = false;
 
   constructor(framing: Framing) {
     this.#framing = framing;
   }
 
-  /** Why reading has stopped, if it has. The offset is that of the refused frame in the stream. */
-  get error(): WireError<FrameErrorCode> | undefined {
-    return this.#error;
+  /** Whether reading has stopped, because a frame exceeds the limit. */
+  get isRefused(): boolean {
+    return this.#isRefused;
   }
 
   /** Bytes missing from the frame of which `next` returned a piece; 0 after the last piece and after a whole frame. */
@@ -94,7 +86,7 @@ export class FrameReader {
    * @throws {Error} If frames of the previous chunk have not been read.
    */
   push(chunk: Uint8Array): void {
-    if (this.#error !== undefined) return;
+    if (this.#isRefused) return;
     if (!this.release()) {
       throw new Error(
         "Cannot add a chunk: read the frames of the previous one first",
@@ -106,7 +98,6 @@ export class FrameReader {
   /** Forgets the chunk if all of its frames have been read. Returns whether they have. */
   release(): boolean {
     if (this.#at < this.#chunk.length) return false;
-    this.#passed += this.#at;
     this.#chunk = NOTHING;
     this.#at = 0;
     return true;
@@ -117,7 +108,7 @@ export class FrameReader {
    * incomplete or was refused.
    */
   next(): Uint8Array | undefined {
-    if (this.#error !== undefined) return undefined;
+    if (this.#isRefused) return undefined;
     if (this.#cutFrom > 0 && !this.#skip()) return undefined;
     if (this.#held.length > 0) return this.#nextInPieces();
     const chunk = this.#chunk;
@@ -163,7 +154,7 @@ export class FrameReader {
 
   #cut(size: number): Uint8Array | undefined {
     const { prefixBytes, keptBytes } = this.#framing;
-    if (!keptBytes) return this.#refuse(this.#at - this.#held.length);
+    if (!keptBytes) return this.#refuse();
     if (!this.#holds(prefixBytes + keptBytes)) return undefined;
     const beginning = this.#held.view().subarray(prefixBytes);
     this.#held = new ByteWriter(0);
@@ -210,8 +201,8 @@ export class FrameReader {
     );
   }
 
-  #refuse(at: number): undefined {
-    this.#error = { code: "too_large", offset: this.#passed + at };
+  #refuse(): undefined {
+    this.#isRefused = true;
     this.#chunk = NOTHING;
     this.#held = new ByteWriter(0);
   }

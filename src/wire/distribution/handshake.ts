@@ -35,7 +35,7 @@ export const HandshakeTag = {
   ACK: 0x61,
 } as const;
 
-/** All statuses except `named`. */
+/** All statuses except `named`, which only a node gets that asks for a name. */
 export const statuses = [
   "ok",
   "ok_simultaneous",
@@ -64,8 +64,7 @@ export interface NameFrame {
 /** Whether B continues or, after `alive`, whether A does. */
 interface StatusFrame {
   readonly type: "status";
-  /** `named` is only sent to a node that asked for a name. */
-  readonly status: StatusWord | "named";
+  readonly status: StatusWord;
 }
 
 /** B's name and challenge. */
@@ -110,8 +109,7 @@ const utf8 = new TextEncoder();
 /**
  * Encodes a message, including its length: 16 bits, or 32 over TLS, as in OTP's `inet_tls_dist`.
  *
- * @throws {TypeError} If a name is invalid, a digest doesn't have 16 bytes, or the status is `named`, which this
- * library never sends.
+ * @throws {TypeError} If a name is invalid, or a digest doesn't have 16 bytes.
  */
 export function encodeHandshake(
   frame: HandshakeFrame,
@@ -127,7 +125,7 @@ export function encodeHandshake(
       break;
     case "status":
       writer.u8(HandshakeTag.STATUS);
-      writer.text(requireWord(frame.status));
+      writer.text(frame.status);
       break;
     case "challenge":
       writer.u8(HandshakeTag.NAME);
@@ -158,13 +156,6 @@ function writeName(writer: ByteWriter, name: string): void {
   const bytes = utf8.encode(name);
   writer.u16(bytes.length);
   writer.bytes(bytes);
-}
-
-function requireWord(status: StatusWord | "named"): StatusWord {
-  if (status !== "named") return status;
-  throw new TypeError(
-    "Cannot send the status named: this library doesn't assign names",
-  );
 }
 
 function requireDigest(digest: Uint8Array): Uint8Array {

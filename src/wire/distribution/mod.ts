@@ -6,7 +6,7 @@
 export * from "./actor_messages.ts";
 export * from "./challenge.ts";
 export { decodeBeginning, decodeMessage } from "./decode_message.ts";
-export { encodeFrames, encodeMessage } from "./encode_message.ts";
+export { encodeMessage } from "./encode_message.ts";
 export * from "./epmd.ts";
 export * from "./epmd_answers.ts";
 export { type EpmdNode } from "./epmd_node.ts";

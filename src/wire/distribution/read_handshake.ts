@@ -5,7 +5,7 @@
  */
 import { isNodeName } from "../node_name.ts";
 import { ByteReader } from "../reader.ts";
-import { accept, refuse, type Result } from "../result.ts";
+import { refuse, type Result } from "../result.ts";
 import { asciiText, utf8Text } from "../text.ts";
 import { DIGEST_BYTES } from "./challenge.ts";
 import {
@@ -92,10 +92,7 @@ export function decodeHandshake<Type extends HandshakeFrame["type"]>(
   const reader: Reader = new ByteReader(body);
   const tag = reader.u8();
   if (tag !== tags[due]) reader.fail(reasonOf(tag), 0);
-  const frame = readers[due](reader);
-  return reader.error === undefined
-    ? accept(frame)
-    : { ok: false, error: reader.error };
+  return reader.result(readers[due](reader));
 }
 
 function reasonOf(tag: number): HandshakeErrorCode {
@@ -108,7 +105,7 @@ function reasonOf(tag: number): HandshakeErrorCode {
 function readName(reader: Reader): string {
   const bytes = reader.view(reader.u16());
   const at = reader.offset - bytes.length;
-  const name = utf8Text(bytes, 0, bytes.length);
+  const name = utf8Text(bytes);
   if (name !== undefined && isNodeName(name)) return name;
   reader.fail("bad_name", at);
   return "";
@@ -118,14 +115,12 @@ function readStatus(reader: Reader): HandshakeFrameOf<"status"> {
   const text = asciiText(reader.view(reader.remaining)) ?? "";
   const isWord = (statuses as readonly string[]).includes(text);
   if (isWord) return { type: "status", status: text as StatusWord };
-  // The name that follows is for a node that asked for one.
-  if (text.startsWith("named:")) return { type: "status", status: "named" };
   reader.fail("bad_status", 1);
   return { type: "status", status: "nok" };
 }
 
 function readDigest(reader: Reader): Uint8Array {
   const digest = reader.copy(DIGEST_BYTES);
-  if (reader.remaining > 0) reader.fail("trailing_bytes");
+  reader.end();
   return digest;
 }

@@ -35,20 +35,12 @@ export function mapGet(
   key: Encodable,
 ): Term | undefined {
   const term = toTerm(key);
-  const name = atomName(term);
-  if (name !== undefined) return find(map, (own) => atomName(own) === name);
   if (typeof term === "number" || typeof term === "bigint") {
     return map.get(term);
   }
-  const wanted = termKey(term);
-  return find(map, (own) => termKey(own) === wanted);
-}
-
-function find(
-  map: ReadonlyMap<Term, Term>,
-  isWanted: (key: Term) => boolean,
-): Term | undefined {
-  for (const [key, value] of map) if (isWanted(key)) return value;
+  const name = atomName(term), spell = name === undefined ? termKey : atomName;
+  const wanted = spell(term);
+  for (const [own, value] of map) if (spell(own) === wanted) return value;
   return undefined;
 }
 

@@ -7,17 +7,13 @@
  * @module
  */
 import { ByteReader } from "../reader.ts";
-import { accept, type Result } from "../result.ts";
+import type { Result } from "../result.ts";
 import { inflate } from "./compression.ts";
 import {
-  BYTES_MAX,
   type DecodeLimits,
   type DecodeWork,
-  DEPTH_CEILING,
-  DEPTH_MAX,
-  ELEMENTS_MAX,
   type EtfErrorCode,
-  INFLATED_BYTES_MAX,
+  withDefaults,
 } from "./limits.ts";
 import { Tag, VERSION } from "./tags.ts";
 import type { Term } from "./term.ts";
@@ -32,13 +28,6 @@ export interface DecodeOptions extends DecodeLimits {
   readonly version?: boolean;
   /** Counters to which the decoder adds the cost of this call. By default, the cost isn't reported. */
   readonly work?: DecodeWork;
-}
-
-/** A term that was decoded from the beginning of the input. More bytes may follow it. */
-export interface TermPrefix {
-  readonly term: Term;
-  /** Length of the term, including its version byte. */
-  readonly bytesConsumed: number;
 }
 
 /**
@@ -76,46 +65,16 @@ export function decodeTerm(
   bytes: Uint8Array,
   options: DecodeOptions = {},
 ): Result<Term, EtfErrorCode> {
-  const reader = new ByteReader<EtfErrorCode>(bytes);
-  const prefix = readPrefix(reader, options);
-  if (reader.error === undefined && prefix.bytesConsumed < bytes.length) {
-    reader.fail("trailing_bytes", prefix.bytesConsumed);
-  }
-  if (reader.error !== undefined) return { ok: false, error: reader.error };
-  return accept(prefix.term);
-}
-
-/**
- * Decodes the term at the beginning of `bytes`, and ignores the rest. Use it for a message of the Erlang distribution, which
- * contains two terms: the second begins at `value.bytesConsumed`.
- *
- * @throws {RangeError} If `depthMax` is above 512.
- */
-export function decodeTermPrefix(
-  bytes: Uint8Array,
-  options: DecodeOptions = {},
-): Result<TermPrefix, EtfErrorCode> {
-  const reader = new ByteReader<EtfErrorCode>(bytes);
-  const prefix = readPrefix(reader, options);
-  if (reader.error !== undefined) return { ok: false, error: reader.error };
-  return accept(prefix);
-}
-
-function readPrefix(
-  reader: ByteReader<EtfErrorCode>,
-  options: DecodeOptions,
-): TermPrefix {
   const limits = withDefaults(options);
-  if (reader.bytes.length > limits.bytesMax) {
-    reader.fail("too_large", limits.bytesMax);
-  }
-  const versioned = options.version ?? true;
-  if (versioned && reader.u8() !== VERSION) reader.fail("bad_version", 0);
-  const isCompressed = versioned && reader.bytes[1] === Tag.COMPRESSED;
-  const term = isCompressed
-    ? readCompressed(reader, limits, options.work)
-    : readTerm(reader, limits, options.work);
-  return { term, bytesConsumed: reader.offset };
+  const { version = true, work } = options;
+  const reader = new ByteReader<EtfErrorCode>(bytes);
+  if (bytes.length > limits.bytesMax) reader.fail("too_large", limits.bytesMax);
+  if (version && reader.u8() !== VERSION) reader.fail("bad_version", 0);
+  const term = version && bytes[1] === Tag.COMPRESSED
+    ? readCompressed(reader, limits, work)
+    : readTerm(reader, limits, work);
+  reader.end();
+  return reader.result(term);
 }
 
 function readTerm(
@@ -149,22 +108,7 @@ function readCompressed(
   if (reader.error !== undefined) return null;
   const inner = new ByteReader<EtfErrorCode>(inflated);
   const term = readTerm(inner, limits, work);
-  if (inner.remaining > 0) inner.fail("trailing_bytes");
+  inner.end();
   if (inner.error !== undefined) reader.fail(inner.error.code, at);
   return term;
-}
-
-function withDefaults(options: DecodeOptions): Required<DecodeLimits> {
-  const {
-    bytesMax = BYTES_MAX,
-    inflatedBytesMax = INFLATED_BYTES_MAX,
-    depthMax = DEPTH_MAX,
-    elementsMax = ELEMENTS_MAX,
-  } = options;
-  if (depthMax > DEPTH_CEILING) {
-    throw new RangeError(
-      `Cannot decode terms ${depthMax} deep: depthMax is at most ${DEPTH_CEILING}`,
-    );
-  }
-  return { bytesMax, inflatedBytesMax, depthMax, elementsMax };
 }

@@ -6,6 +6,7 @@
  *
  * @module
  */
+import { isLatin1 } from "../text.ts";
 import { text } from "./access.ts";
 import { atomName } from "./atom.ts";
 import { ExportFun, OpaqueFun, Pid, Port, Reference } from "./identifiers.ts";
@@ -126,10 +127,6 @@ function charStart(bytes: Uint8Array, at: number): number {
     ((bytes[at - back] ?? 0) & 0xc0) !== 0x80
   );
   return at - (continuations < 0 ? 3 : continuations);
-}
-
-function isLatin1(content: string): boolean {
-  return !/[\u{100}-\u{10ffff}]/u.test(content);
 }
 
 function formatAtom(name: string): string {

@@ -90,7 +90,20 @@ export interface DecodeWork {
   keyUnits: number;
 }
 
-/** Returns new counters for the cost of decoding, all at zero. Pass them to `decodeTerm` as the option `work`. */
-export function noWork(): DecodeWork {
-  return { bytesRead: 0, inflatedBytes: 0, termsMade: 0, keyUnits: 0 };
+/** @throws {RangeError} If `depthMax` is above 512. */
+export function withDefaults(
+  limits: DecodeLimits = {},
+): Required<DecodeLimits> {
+  const {
+    bytesMax = BYTES_MAX,
+    inflatedBytesMax = INFLATED_BYTES_MAX,
+    depthMax = DEPTH_MAX,
+    elementsMax = ELEMENTS_MAX,
+  } = limits;
+  if (depthMax > DEPTH_CEILING) {
+    throw new RangeError(
+      `Cannot decode terms ${depthMax} deep: depthMax is at most ${DEPTH_CEILING}`,
+    );
+  }
+  return { bytesMax, inflatedBytesMax, depthMax, elementsMax };
 }

@@ -5,7 +5,7 @@
  */
 import type { ByteReader } from "../reader.ts";
 import { asciiText, utf8Text } from "../text.ts";
-import { ATOM_CHARS_MAX } from "./atom.ts";
+import { ATOM_CHARS_MAX, isAtomName } from "./atom.ts";
 import type { EtfErrorCode } from "./limits.ts";
 import { Tag } from "./tags.ts";
 
@@ -47,13 +47,8 @@ function readLatin1(reader: Reader, bytes: number): string {
 function readUtf8(reader: Reader, bytes: number): string {
   const at = reader.offset;
   const name = readName(reader, bytes, ATOM_BYTES_MAX);
-  const ascii = asciiText(name);
-  if (ascii !== undefined) {
-    if (ascii.length > ATOM_CHARS_MAX) reader.fail("bad_atom", at);
-    return ascii;
-  }
-  const text = utf8Text(name);
-  if (text !== undefined && charsIn(name) <= ATOM_CHARS_MAX) return text;
+  const text = asciiText(name) ?? utf8Text(name);
+  if (text !== undefined && isAtomName(text)) return text;
   reader.fail("bad_atom", at);
   return "";
 }
@@ -63,12 +58,4 @@ function readName(reader: Reader, bytes: number, bytesMax: number): Uint8Array {
   const name = reader.view(Math.min(bytes, bytesMax));
   if (bytes > bytesMax) reader.fail("bad_atom", at);
   return name;
-}
-
-/** Counts characters in valid UTF-8: all bytes except continuation bytes. */
-function charsIn(bytes: Uint8Array): number {
-  return bytes.reduce(
-    (chars, byte) => (byte & 0xc0) === 0x80 ? chars : chars + 1,
-    0,
-  );
 }

@@ -113,8 +113,8 @@ function pair(sim: Simulation, limits: Partial<PeerSocketOptions> = {}) {
       accepted(socket) {
         const claimed = new AcceptedSocket(socket);
         accepted = startSocket(sim, b, { accepted: claimed });
-        assert.ok(claimed.isClaimed);
-        return claimed.handlers;
+        assert.ok(claimed.owner);
+        return claimed.owner;
       },
     },
   );
@@ -125,9 +125,9 @@ function pair(sim: Simulation, limits: Partial<PeerSocketOptions> = {}) {
       claimed = new AcceptedSocket(socket);
       first = startSocket(sim, a, { accepted: claimed }, limits);
     },
-    received: (bytes) => claimed?.handlers.received(bytes),
-    drained: () => claimed?.handlers.drained(),
-    closed: (failure) => claimed?.handlers.closed(failure),
+    received: (bytes) => claimed?.owner?.received(bytes),
+    drained: () => claimed?.owner?.drained(),
+    closed: (failure) => claimed?.owner?.closed(failure),
   });
   sim.advance(100);
   assert.ok(first && accepted);
@@ -235,7 +235,7 @@ Deno.test("an accepted connection can be claimed once", () => {
     { opened() {}, received() {}, drained() {}, closed() {} },
   );
   const accepted = new AcceptedSocket(socket);
-  assert.ok(!accepted.isClaimed);
+  assert.ok(!accepted.owner);
   const owner = { received() {}, drained() {}, closed() {} };
   assert.equal(accepted.claim(owner), socket);
   assert.throws(() => accepted.claim(owner), /has an owner already/);
@@ -260,7 +260,7 @@ function writtenTo(sim: Simulation) {
     accepted(socket) {
       const accepted = new AcceptedSocket(socket);
       own = startSocket(sim, host, { accepted }, { messaging });
-      return accepted.handlers;
+      return accepted.owner;
     },
   });
   const peer = sim.host("10.0.0.1").tcp.connect(

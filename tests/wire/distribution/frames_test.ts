@@ -28,7 +28,7 @@ Deno.test("frames are read as they were written, wherever the stream is split", 
       }
     }
     assert.deepEqual(read, [...first, ...then]);
-    assert.equal(reader.error, undefined);
+    assert(!reader.isRefused);
   }));
 });
 
@@ -92,7 +92,7 @@ Deno.test("a frame that claims to be too large is refused before it arrives", ()
       }
     }
     assert.deepEqual(read, [1000]);
-    assert.deepEqual(reader.error, { code: "too_large", offset: 1004 });
+    assert(reader.isRefused);
   }
 });
 
@@ -100,7 +100,7 @@ Deno.test("a 32-bit length is unsigned", () => {
   const reader = new FrameReader(long);
   reader.push(Uint8Array.of(0xff, 0xff, 0xff, 0xff));
   assert.equal(reader.next(), undefined);
-  assert.deepEqual(reader.error, { code: "too_large", offset: 0 });
+  assert(reader.isRefused);
 });
 
 Deno.test("a large frame in many chunks is copied a few times at most", () => {

@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import {
   decodeMessage,
-  encodeFrames,
   encodeMessage,
   formOf,
   fragmented,
@@ -238,7 +237,7 @@ Deno.test("a frame doesn't change when others are encoded after it", () => {
 Deno.test("frames don't change when others are encoded after them, whatever their size", () => {
   const form = { ...plainForm, hasHeader: true };
   const send = (message: Uint8Array) =>
-    encodeFrames({ type: "send", to, message }, form, 1n);
+    encodeMessage({ type: "send", to, message }, form, 1n);
   for (let bytes = 65_400; bytes < 65_600; bytes++) {
     const frames = send(new Uint8Array(bytes).fill(1));
     const copy = new Uint8Array(frames);
@@ -256,7 +255,7 @@ Deno.test("a message with several large byte strings is split like any other", (
   const message = tuple(atom("data"), parts, { last: large(70_000) });
   const send = { type: "send", to, message } as const;
   assert.deepEqual(
-    encodeFrames(send, form, 3n),
+    encodeMessage(send, form, 3n),
     fragmented(encodeMessage(send, form), 3n),
   );
 });

@@ -1,11 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import {
-  encodeActorMessages,
-  framed,
-  FrameReader,
-  splitActorMessages,
-} from "../../../src/wire/distribution/mod.ts";
+import { framed, FrameReader } from "../../../src/wire/distribution/mod.ts";
 
 Deno.test("a reader cuts large frames and keeps the others, however the stream is split", () => {
   fc.assert(
@@ -37,25 +32,6 @@ Deno.test("a reader cuts large frames and keeps the others, however the stream i
             body.length > 20 ? [body.slice(0, 8), body.length] : [body, 0]
           ),
         );
-      },
-    ),
-  );
-});
-
-Deno.test("small messages in front of an oversized one are recovered", () => {
-  const text = fc.string({ unit: fc.constantFrom(...'[]"\\,é\u2028\n') });
-  fc.assert(
-    fc.property(
-      fc.array(fc.tuple(text, fc.array(text))),
-      text,
-      (small, part) => {
-        const large = [1, 7, [`${part}]`.repeat(9_000)]];
-        const frame = encodeActorMessages(
-          JSON.stringify([...small, large]).slice(1, -1),
-        );
-        const { complete, rest } = splitActorMessages(frame.subarray(4, 8_192));
-        assert.deepEqual(JSON.parse(complete), small);
-        assert(rest.startsWith("[1,7,"));
       },
     ),
   );

@@ -4,7 +4,6 @@ import {
   Atom,
   BitString,
   decodeTerm,
-  decodeTermPrefix,
   encodeTerm,
   equals,
   ExportFun,
@@ -91,7 +90,7 @@ Deno.test("unknown tags are refused", () => {
   const known = Object.values(samples).map((text) => text.charCodeAt(0));
   for (let tag = 0; tag <= 255; tag++) {
     const bytes = new Uint8Array(64).fill(0, 1).fill(tag, 0, 1);
-    const decoded = decodeTermPrefix(bytes, { version: false });
+    const decoded = decodeTerm(bytes, { version: false });
     const isUnknown = !decoded.ok && decoded.error.offset === 0 &&
       decoded.error.code === "unknown_tag";
     assert.equal(isUnknown, !known.includes(tag), `tag ${tag}`);
@@ -220,13 +219,8 @@ Deno.test("a closure includes the closures within it", () => {
   );
 });
 
-Deno.test("decodeTermPrefix returns a term with its length, and ignores the rest", () => {
+Deno.test("bytes after the term are refused", () => {
   const bytes = bytesOf("<83>h<01>a<05 83>j");
-  const first = decodeTermPrefix(bytes);
-  assert.deepEqual(first, {
-    ok: true,
-    value: { term: new Tuple([5]), bytesConsumed: 5 },
-  });
   const error = { code: "trailing_bytes", offset: 5 };
   assert.deepEqual(decodeTerm(bytes), { ok: false, error });
 });

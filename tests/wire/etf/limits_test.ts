@@ -4,12 +4,11 @@ import { concat } from "../../../src/wire/bytes.ts";
 import {
   type DecodeOptions,
   decodeTerm,
-  decodeTermPrefix,
   DEPTH_CEILING,
   encodeTerm,
-  noWork,
   type Term,
 } from "../../../src/wire/etf/mod.ts";
+import { noWork } from "./no_work.ts";
 import { assertBounded } from "../bounded.ts";
 import { bytesOf } from "./terms.ts";
 
@@ -92,11 +91,10 @@ Deno.test("compressed terms can't be nested, and need a version byte", () => {
   assert.equal(refusal(inner.subarray(1), { version: false }), "unknown_tag");
 });
 
-Deno.test("a compressed prefix ends where its zlib data ends", () => {
+Deno.test("a compressed term ends where its zlib data ends", () => {
   const first = compressed(bytesOf("m<00000003>abc"));
-  const prefix = decodeTermPrefix(concat(first, first));
-  assert(prefix.ok);
-  assert.equal(prefix.value.bytesConsumed, first.length);
+  const error = { code: "trailing_bytes", offset: first.length };
+  assert.deepEqual(decodeTerm(concat(first, first)), { ok: false, error });
 });
 
 Deno.test("a decompression bomb is refused before it is inflated", () => {

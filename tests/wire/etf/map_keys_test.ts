@@ -8,12 +8,12 @@ import {
   type Encodable,
   encodeTerm,
   Float,
-  noWork,
   type Term,
   termKey,
   toTerm,
   tuple,
 } from "../../../src/wire/etf/mod.ts";
+import { noWork } from "./no_work.ts";
 import { sendable } from "../../../src/protocol/distribution/sendable.ts";
 import { assertBounded } from "../bounded.ts";
 import { bytesOf } from "./terms.ts";

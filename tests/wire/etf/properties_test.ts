@@ -5,10 +5,10 @@ import {
   encodeTerm,
   equals,
   format,
-  noWork,
   termKey,
   toTerm,
 } from "../../../src/wire/etf/mod.ts";
+import { noWork } from "./no_work.ts";
 import {
   decodeHeartbeat,
   encodeHeartbeat,

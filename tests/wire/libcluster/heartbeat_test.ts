@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { noWork } from "../../../src/wire/etf/mod.ts";
 import {
   decodeHeartbeat,
   encodeHeartbeat,
   HEARTBEAT_BYTES_MAX,
 } from "../../../src/wire/libcluster/heartbeat.ts";
 import { assertBounded } from "../bounded.ts";
+import { noWork } from "../etf/no_work.ts";
 import { hostilePlain, plain } from "../vectors.ts";
 
 Deno.test("heartbeats of real libcluster nodes are decoded", () => {
