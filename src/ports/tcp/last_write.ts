@@ -39,6 +39,9 @@ export type LastWrite = (bytes: Uint8Array) => boolean;
 /** What any system takes at once, for runtimes that don't tell how much it has taken. */
 const AT_ONCE_BYTES = 49_152;
 
+/** Keep-alives leave once a second. A longer silence shows that the event loop is being blocked. */
+const SILENT_MS_MAX = 1_200;
+
 const NOTHING = new Uint8Array(0);
 
 const { process } = globalThis;
@@ -48,10 +51,15 @@ const { deno, bun } = process.versions;
  * Calls `write` when the turn has ended, at a moment when a write with TLS doesn't block the last one.
  *
  * Node confirms writes just before it runs immediates, and nothing can pass an unconfirmed one, except if that is empty.
- * A write that is made during a confirmation is itself confirmed before other code runs.
+ * A write that is made during a confirmation is itself confirmed before other code runs. But after `silentMs` without a
+ * write, a keep-alive may be overdue, and must not wait behind a further slow callback.
  */
-export function whenTlsMayWrite(socket: Socket, write: () => void): void {
-  if (deno || bun) afterMicrotasks(write);
+export function whenTlsMayWrite(
+  socket: Socket,
+  silentMs: number,
+  write: () => void,
+): void {
+  if (deno || bun || silentMs > SILENT_MS_MAX) afterMicrotasks(write);
   else socket.write(NOTHING, (error) => error || write());
 }
 
