@@ -4,7 +4,7 @@
  * @module
  */
 import process from "node:process";
-import { countAsk, isFrozen } from "../../src/ports/frozen_loop.ts";
+import { countAsk, isBlocked } from "../../src/ports/blocked_loop.ts";
 
 const way = process.argv[2];
 const pause = () => new Promise((end) => setTimeout(end, 300));
@@ -23,10 +23,10 @@ if (way === "blocks") {
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 300);
     countAsks();
   }
-  const wasFrozen = isFrozen();
+  const wasFrozen = isBlocked();
   await pause();
   await pause();
-  console.log(`frozen: ${wasFrozen}, then ${isFrozen()}`);
+  console.log(`frozen: ${wasFrozen}, then ${isBlocked()}`);
 } else if (way === "jumps") {
   const { jest } = await import(runner);
   jest.useFakeTimers();
@@ -34,7 +34,7 @@ if (way === "blocks") {
     jest.advanceTimersByTime(1_000);
     countAsks();
   }
-  console.log(`frozen: ${isFrozen()}, timers: ${jest.getTimerCount()}`);
+  console.log(`frozen: ${isBlocked()}, timers: ${jest.getTimerCount()}`);
   jest.useRealTimers();
 } else {
   const { mock } = await import(runner);
@@ -42,5 +42,5 @@ if (way === "blocks") {
   countAsks();
   mock.timers.reset();
   for (let looks = 0; looks < 20; looks++) await pause().then(countAsks);
-  console.log(`frozen: ${isFrozen()}`);
+  console.log(`frozen: ${isBlocked()}`);
 }

@@ -9,7 +9,7 @@
 import { realMs } from "./clock.ts";
 
 /** How long asks may block the event loop before it gets a turn, in ms. */
-const frozenMs = 1_000;
+const blockedMsMax = 1_000;
 
 /** Reading the time for each ask would make asks measurably slower. */
 const asksPerLook = 16;
@@ -34,12 +34,12 @@ let asks = 0, lookedAtMs = 0;
 let blockedMs: number | undefined;
 
 /** Whether asks have blocked the event loop for a second, and it hasn't run since. */
-export function isFrozen(): boolean {
-  return blockedMs !== undefined && blockedMs >= frozenMs;
+export function isBlocked(): boolean {
+  return blockedMs !== undefined && blockedMs >= blockedMsMax;
 }
 
-/** Runs `task` once a frozen event loop has had its turn. */
-export function afterThaw(task: () => void): void {
+/** Runs `task` once a blocked event loop has had its turn. */
+export function afterBlock(task: () => void): void {
   inNextTurn!(task);
 }
 
@@ -48,7 +48,7 @@ export function countAsk(): void {
   if (++asks < asksPerLook) return;
   asks = 0;
   const nowMs = realMs();
-  if (nowMs === undefined || !inNextTurn || isFrozen()) return;
+  if (nowMs === undefined || !inNextTurn || isBlocked()) return;
   const gapMs = nowMs - lookedAtMs;
   if (gapMs < probeMs) return;
   lookedAtMs = nowMs;
