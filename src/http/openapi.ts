@@ -7,7 +7,13 @@ import { toJsonSchema } from "@valibot/to-json-schema";
 import { problemType, titles } from "../protocol/problem_document.ts";
 import { smallBodyBytesMax } from "../protocol/request_body.ts";
 import { problemSchema } from "./bodies/problem.ts";
-import type { Answer, Route, Schema, Scope, TaggedRoute } from "./route.ts";
+import type {
+  Route,
+  RouteResponse,
+  Schema,
+  Scope,
+  TaggedRoute,
+} from "./route.ts";
 import config from "../../deno.json" with { type: "json" };
 
 /** An OpenAPI document, ready for JSON. */
@@ -230,7 +236,7 @@ function bodyRefusals(bytesMax = smallBodyBytesMax): Refusals {
   };
 }
 
-function responseOf(answer: Answer): ResponseObject {
+function responseOf(answer: RouteResponse): ResponseObject {
   const { description, schema, mediaType = "application/json" } = answer;
   const headers = Object.entries(answer.headers ?? {}).map((
     [name, description],

@@ -24,7 +24,7 @@ export type Scope =
   | "overlay_read";
 
 /** A successful response. */
-export interface Answer {
+export interface RouteResponse {
   /** When the route responds so. */
   readonly description: string;
   /** The type of its body, or of each event of a stream. Without it, the body is text, or empty. */
@@ -79,7 +79,7 @@ export interface Route<Body extends Schema = Schema> {
   /** Optional headers of the request. */
   readonly headers?: readonly QueryParameter[];
   /** Successful responses by status. */
-  readonly answers: Readonly<Record<number, Answer>>;
+  readonly answers: Readonly<Record<number, RouteResponse>>;
   /** Errors of this route by status; those that follow from its scope, path and body are added. */
   readonly refusals?: Readonly<Record<number, string>>;
   /** Returns the JSON body of the first of the `answers`, or a complete response. */

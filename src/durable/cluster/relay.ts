@@ -10,13 +10,13 @@ import { storeReason } from "../store/health.ts";
 import type { StoreAccess } from "../store/store_access.ts";
 import type { Lease } from "./lease.ts";
 
-type Answer =
+type BatchResult =
   | { readonly outcomes: readonly Outcome[] }
   | { readonly again: string; readonly cause: string | undefined };
 
 type Relayed =
   & { readonly call: number }
-  & ({ readonly from: string; readonly batch: Batch } | Answer);
+  & ({ readonly from: string; readonly batch: Batch } | BatchResult);
 
 interface Call extends PromiseWithResolvers<readonly Outcome[]> {
   readonly to: string;
@@ -90,7 +90,7 @@ export class Relay {
         new TryAgain(relayed.again, { cause }),
       );
     }
-    const answer: Answer = await receive(relayed.batch).then(
+    const answer: BatchResult = await receive(relayed.batch).then(
       (outcomes) => ({ outcomes }),
       ({ message, cause }: Error) => ({
         again: message,
