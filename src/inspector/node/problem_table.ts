@@ -3,14 +3,12 @@
  *
  * @module
  */
-import { P } from "ts-pattern";
 import type { About } from "../../problems/finding.ts";
 import { type CurrentProblem, groupsOf } from "../../problems/table.ts";
 import type { Clock } from "../../ports/world.ts";
 import type { ProblemLink, ProblemTable } from "../watch/problems.ts";
 import { isParking } from "../../problems/detectors/recoveries.ts";
 import { textOf } from "../../problems/wording.ts";
-import { match } from "../../problems/match.ts";
 
 /** Most rows of a node. Each viewer asks for them every few seconds. */
 const rowsMax = 100;
@@ -79,36 +77,32 @@ function tableOf(all: readonly CurrentProblem[], wallMs: number): ProblemTable {
   return { rows, unlisted: all.length - rows.length };
 }
 
+/** The node's own actors that show a part of it. */
+const paths: Partial<Record<About["part"], string>> = {
+  store: "durable/store",
+  database: "durable/store",
+  durable: "durable/store",
+  lease: "durable/lease",
+  distribution: "distribution/listener",
+  connections: "distribution/listener",
+  epmd: "distribution/epmd",
+  address: "distribution/address",
+  discovery: "distribution/discovery",
+  global_name: "distribution/global",
+  http: "http",
+};
+
 export function linkOf(about: About): ProblemLink {
-  const listener = { path: "distribution/listener" };
-  const ofType = ({ type }: { type: string }): ProblemLink => ({ actor: type });
-  return match<About, ProblemLink>(about)
-    .with({ part: P.union("overlay", "topology") }, ({ part, name }) => ({
-      tab: `${part} ${name}`,
-    }))
-    .with({ part: P.union("store", "database", "durable") }, () => ({
-      path: "durable/store",
-    }))
-    .with({ part: "lease" }, () => ({ path: "durable/lease" }))
-    .with({ part: P.union("distribution", "connections") }, () => listener)
-    .with({ part: P.union("epmd", "address", "discovery") }, ({ part }) => ({
-      path: `distribution/${part}`,
-    }))
-    .with({ part: "global_name" }, () => ({ path: "distribution/global" }))
-    .with({ part: "http" }, () => ({ path: "http" }))
-    .with({ part: "queue" }, ({ name }) => ({ actor: name.split("/")[0]! }))
-    .with({ part: "actor" }, ({ actor }) => {
-      if (actor === "distribution") return listener;
-      return actor === "http" ? { path: actor } : { actor };
-    })
-    .with({ part: P.union("next_attempt", "state", "message") }, (it) => ({
-      actor: it.actor,
-    }))
-    .with({ part: P.union("actors", "work", "steps", "run") }, ofType)
-    .with({ part: P.union("calls", "new_keys", "operation") }, ofType)
-    .with({ part: P.union("sent_events", "stored_events") }, ofType)
-    .with({ part: P.union("cluster", "node", "certificate") }, () => ({}))
-    .with({ part: P.union("setup", "event_loop") }, () => ({}))
-    .with({ part: P.union("listener", "serve") }, () => ({}))
-    .exhaustive();
+  const { part } = about, path = paths[part];
+  if (path) return { path };
+  if (part === "overlay" || part === "topology") {
+    return { tab: `${part} ${about.name}` };
+  }
+  if (part === "queue") return { actor: about.name.split("/")[0]! };
+  if ("type" in about) return { actor: about.type };
+  if (!("actor" in about)) return {};
+  const { actor } = about;
+  const isOwn = part === "actor" &&
+    (actor === "distribution" || actor === "http");
+  return isOwn ? { path: paths[actor]! } : { actor };
 }
