@@ -4,6 +4,7 @@
  * @module
  */
 import type { Endpoint, UdpOptions, UdpSocket, World } from "../ports/world.ts";
+import type { Failure } from "../protocol/doctor/multicast.ts";
 
 export interface OpenedSocket extends Disposable {
   readonly local: Endpoint;
@@ -13,12 +14,6 @@ export interface OpenedSocket extends Disposable {
 type Opening =
   | { readonly ok: true; readonly socket: OpenedSocket }
   | { readonly ok: false; readonly failure: Failure };
-
-interface Failure {
-  readonly reason: string;
-  readonly message: string;
-  readonly advice?: string;
-}
 
 interface Handlers {
   datagram?(bytes: Uint8Array, from: Endpoint): void;

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Finding } from "./finding.ts";
+import { type Finding, hint } from "./finding.ts";
 
 /** Ignored difference between two clocks, in ms. gossiperl's timestamps are whole seconds. */
 export const skewMsMax = 3_000;
@@ -16,12 +16,9 @@ export function clockFinding(
   if (Math.abs(aheadMs) <= skewMsMax) return undefined;
   const seconds = Math.round(Math.abs(aheadMs) / 1_000);
   const direction = aheadMs > 0 ? "ahead of" : "behind";
-  return {
-    level: "hint",
-    code: "clock_skew",
-    message:
-      `The clock of ${node} is ${seconds} s ${direction} this host's clock`,
-    advice:
-      "Synchronise both with NTP. Otherwise gossiperl nodes may report members as unreachable",
-  };
+  return hint(
+    "clock_skew",
+    `The clock of ${node} is ${seconds} s ${direction} this host's clock`,
+    "Synchronise both with NTP. Otherwise gossiperl nodes may report members as unreachable",
+  );
 }

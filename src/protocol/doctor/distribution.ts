@@ -5,7 +5,7 @@
  */
 import { actionFor, causeOf } from "../advice.ts";
 import { clockFinding } from "./clock.ts";
-import type { Finding } from "./finding.ts";
+import { error, type Finding, ok } from "./finding.ts";
 import { endpointText } from "../../wire/endpoint_text.ts";
 
 export interface EpmdCheck {
@@ -32,50 +32,45 @@ export function epmdFinding(
   if ("names" in result) {
     const names = result.names.join(", ") || "none";
     const message = `EPMD on ${host} responds. Registered nodes: ${names}`;
-    return { level: "ok", code: "epmd_responds", message };
+    return ok("epmd_responds", message);
   }
   const { reason } = result;
   if (isThisHost && reason === "epmd_refused") {
-    return {
-      level: "ok",
-      code: "no_epmd",
-      message:
-        "EPMD isn't running on this host. The first node with a cookie starts it",
-    };
+    return ok(
+      "no_epmd",
+      "EPMD isn't running on this host. The first node with a cookie starts it",
+    );
   }
-  return {
-    level: "error",
-    code: reason,
-    message: `Cannot query EPMD on ${endpointText(host, port)}: ${
-      causeOf(reason)
-    }`,
-    advice: actionFor(reason) ?? "Check the host and its network",
-  };
+  return error(
+    reason,
+    `Cannot query EPMD on ${endpointText(host, port)}: ${causeOf(reason)}`,
+    actionFor(reason) ?? "Check the host and its network",
+  );
 }
 
 export function connectionFindings(
   { node, reason, aheadMs }: ConnectionCheck,
 ): readonly Finding[] {
   if (reason === "certificate_refused") {
-    return [{
-      level: "error",
-      code: reason,
-      message:
+    return [
+      error(
+        reason,
         `Cannot check the cookie of ${node}: it is reachable and has certificates of its own, which the doctor lacks`,
-      advice:
         "Check that all its peers have such certificates too. Their logs say if they refuse one",
-    }];
+      ),
+    ];
   }
   if (reason !== undefined) {
-    return [{
-      level: "error",
-      code: reason,
-      message: `Cannot connect to ${node}: ${causeOf(reason)}`,
-      advice: actionFor(reason) ?? "Check the log of that node",
-    }];
+    return [
+      error(
+        reason,
+        `Cannot connect to ${node}: ${causeOf(reason)}`,
+        actionFor(reason) ?? "Check the log of that node",
+      ),
+    ];
   }
   const message = `Connected to ${node}`;
-  const connected: Finding = { level: "ok", code: "connected", message };
+  const connected: Finding = ok("connected", message);
   const clock = aheadMs === undefined ? undefined : clockFinding(node, aheadMs);
   return clock ? [connected, clock] : [connected];
 }

@@ -13,3 +13,15 @@ export interface Finding {
   /** What to do. Every `error` and `hint` has it. */
   readonly advice?: string;
 }
+
+export function error(code: string, message: string, advice: string): Finding {
+  return { level: "error", code, message, advice };
+}
+
+export function hint(code: string, message: string, advice: string): Finding {
+  return { level: "hint", code, message, advice };
+}
+
+export function ok(code: string, message: string): Finding {
+  return { level: "ok", code, message };
+}

@@ -14,7 +14,7 @@ import {
   type EpmdCheck,
   epmdFinding,
 } from "./distribution.ts";
-import type { Finding } from "./finding.ts";
+import { error, type Finding, hint } from "./finding.ts";
 import {
   isLocal,
   type MulticastCheck,
@@ -72,13 +72,13 @@ function otherLans(
   const instead = used.length > 0 ? `, but ${used.join(", ")}` : "";
   return chosenInterfaces("all", interfaces)
     .filter((it) => isLan(it) && !used.includes(it.name))
-    .map(({ name, subnet }) => ({
-      level: "hint",
-      code: "other_lan",
-      message: `Multicast doesn't use ${name} (${subnet})${instead}`,
-      advice:
+    .map(({ name, subnet }) =>
+      hint(
+        "other_lan",
+        `Multicast doesn't use ${name} (${subnet})${instead}`,
         `If the other nodes are on that network, use --multicast-if ${name}. The settings are multicast_if and, for overlays, multicast.local_iface_address`,
-    }));
+      )
+    );
 }
 
 const consequences = new Set([
@@ -92,11 +92,9 @@ const rank = { error: 0, hint: 1, ok: 2 } as const;
 
 /** The only finding if Deno denies access to these hosts, since nothing else can be checked. */
 export function permissionMissing(hosts: readonly string[]): Finding {
-  return {
-    level: "error",
-    code: "permission_missing",
-    message: `Deno denies access to ${hosts.join(", ")}`,
-    advice:
-      "Run with --allow-net. If you list hosts there, include the multicast groups",
-  };
+  return error(
+    "permission_missing",
+    `Deno denies access to ${hosts.join(", ")}`,
+    "Run with --allow-net. If you list hosts there, include the multicast groups",
+  );
 }

@@ -4,7 +4,7 @@
  * @module
  */
 import { actionFor, causeOf } from "../advice.ts";
-import type { Finding } from "./finding.ts";
+import { error, type Finding, hint, ok } from "./finding.ts";
 
 export interface MulticastCheck {
   readonly port: number;
@@ -16,7 +16,8 @@ export interface MulticastCheck {
   readonly portCheck: PortCheck;
 }
 
-interface Failure {
+/** Why a socket was refused. */
+export interface Failure {
   readonly reason: string;
   readonly message: string;
   readonly advice?: string;
@@ -68,40 +69,34 @@ function selectedFinding(
     ? ""
     : `. On this host, --multicast-if ${working} works`;
   if (failure) {
-    return {
-      level: "error",
-      code: failure.reason,
-      message: `Cannot send multicast through ${path}: ${
+    return error(
+      failure.reason,
+      `Cannot send multicast through ${path}: ${
         causeOf(failure.reason, failure.message)
       }`,
-      advice: (failure.advice ?? actionIn(failure.reason)) + alternative,
-    };
+      (failure.advice ?? actionIn(failure.reason)) + alternative,
+    );
   }
   if (returnedFrom === undefined) {
-    return {
-      level: "error",
-      code: "probe_lost",
-      message: `Multicast packets sent through ${path} don't come back`,
-      advice: `${
+    return error(
+      "probe_lost",
+      `Multicast packets sent through ${path} don't come back`,
+      `${
         actionIn("probe_lost")
       }. A container may need the host's network${alternative}`,
-    };
+    );
   }
   if (!leavesHost || isLocal(returnedFrom)) {
-    return {
-      level: "error",
-      code: "loopback_only",
-      message:
-        "Multicast uses the loopback interface, so packets don't reach other hosts",
-      advice:
-        `Name a network interface with --multicast-if, or route multicast to one (Linux: ip route replace 224.0.0.0/4 dev <interface>)${alternative}`,
-    };
+    return error(
+      "loopback_only",
+      "Multicast uses the loopback interface, so packets don't reach other hosts",
+      `Name a network interface with --multicast-if, or route multicast to one (Linux: ip route replace 224.0.0.0/4 dev <interface>)${alternative}`,
+    );
   }
-  return {
-    level: "ok",
-    code: "multicast_works",
-    message: `Multicast works through interface ${returnedFrom}`,
-  };
+  return ok(
+    "multicast_works",
+    `Multicast works through interface ${returnedFrom}`,
+  );
 }
 
 function actionIn(reason: string): string {
@@ -131,65 +126,48 @@ function portFinding({ port, portCheck }: MulticastCheck): Finding {
   if (failure?.reason === "address_in_use") {
     const known = knownPorts[port];
     const program = known === undefined ? "" : `, probably ${known}`;
-    return {
-      level: "error",
-      code: failure.reason,
-      message:
-        `UDP port ${port} is in use by a program that doesn't share it${program}`,
-      advice:
-        "Stop the program, or choose another --port for the whole cluster",
-    };
+    return error(
+      failure.reason,
+      `UDP port ${port} is in use by a program that doesn't share it${program}`,
+      "Stop the program, or choose another --port for the whole cluster",
+    );
   }
   if (failure) {
-    return {
-      level: "error",
-      code: failure.reason,
-      message: `Cannot bind UDP port ${port}: ${
+    return error(
+      failure.reason,
+      `Cannot bind UDP port ${port}: ${
         causeOf(failure.reason, failure.message)
       }`,
-      advice: actionIn(failure.reason),
-    };
+      actionIn(failure.reason),
+    );
   }
   return isShared
-    ? {
-      level: "ok",
-      code: "port_shared",
-      message:
-        `UDP port ${port} is shared with another program, such as a Rookery or libcluster node`,
-    }
-    : {
-      level: "ok",
-      code: "port_free",
-      message: `UDP port ${port} is free`,
-    };
+    ? ok(
+      "port_shared",
+      `UDP port ${port} is shared with another program, such as a Rookery or libcluster node`,
+    )
+    : ok("port_free", `UDP port ${port} is free`);
 }
 
-const interfacesNotChecked: Finding = {
-  level: "hint",
-  code: "interfaces_not_checked",
-  message:
-    "Other network interfaces were not checked: Deno denies listing them",
-  advice: "Run with --allow-sys=networkInterfaces as well",
-};
+const interfacesNotChecked: Finding = hint(
+  "interfaces_not_checked",
+  "Other network interfaces were not checked: Deno denies listing them",
+  "Run with --allow-sys=networkInterfaces as well",
+);
 
 function withoutMulticast(
   { interfaceAddress, failure }: InterfaceCheck,
 ): Finding {
   const cause = failure ? `: ${causeOf(failure.reason, failure.message)}` : "";
-  return {
-    level: "hint",
-    code: "interface_without_multicast",
-    message:
-      `Multicast doesn't work through interface ${interfaceAddress}${cause}`,
-    advice:
-      "If other nodes are on its network, check that it is up and supports multicast",
-  };
+  return hint(
+    "interface_without_multicast",
+    `Multicast doesn't work through interface ${interfaceAddress}${cause}`,
+    "If other nodes are on its network, check that it is up and supports multicast",
+  );
 }
 
-const lowTtl: Finding = {
-  level: "hint",
-  code: "low_ttl",
-  message: "Announcements don't cross routers (TTL 1)",
-  advice:
-    "If other nodes are behind a router, raise --multicast-ttl on all nodes and route multicast there",
-};
+const lowTtl: Finding = hint(
+  "low_ttl",
+  "Announcements don't cross routers (TTL 1)",
+  "If other nodes are behind a router, raise --multicast-ttl on all nodes and route multicast there",
+);
