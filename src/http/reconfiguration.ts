@@ -23,7 +23,6 @@ import {
 } from "../protocol/settings/read_configuration.ts";
 import { fromFile } from "../protocol/distribution/omissions.ts";
 import type { DistributionSettings } from "../protocol/distribution/settings.ts";
-import type { HttpSettings } from "../protocol/settings/http.ts";
 import { reasonOf } from "../protocol/general/reason.ts";
 import { SettingsError } from "../protocol/settings/checks.ts";
 import { Mutex } from "../protocol/general/mutex.ts";
@@ -36,16 +35,16 @@ export type ReconfigurationResult =
 
 /** Functions that apply settings in place of the node, or settings that the node doesn't have. */
 export interface SettingsTakers {
-  /** Applies log settings; must not throw. Without it, changing them requires a restart. */
-  readonly logging?: (settings: Configuration["logging"]) => void;
+  /** Applies log settings; must not throw. */
+  readonly logging: (settings: Configuration["logging"]) => void;
   /**
    * Applies settings of the HTTP server; undefined removes the server. Also called with unchanged settings, because the files
-   * that they name may have changed. Without it, the node applies them, and settings that name files require a restart.
+   * that they name may have changed.
    *
    * @returns Changes that the text of the settings file doesn't show.
    * @throws If they are refused; the settings before stay in force.
    */
-  readonly http?: (
+  readonly http: (
     configuration: Pick<
       Configuration,
       "http" | "rest_ssl" | "givenHttpSettings"
@@ -56,7 +55,7 @@ export interface SettingsTakers {
 /** The parts of a node that a settings file describes. */
 type Reconfigurable = Pick<
   Node,
-  "topologies" | "overlays" | "reconfigureHttp" | "reconfigureDistribution"
+  "topologies" | "overlays" | "reconfigureDistribution"
 >;
 
 /** Changes the configuration of a running node. */
@@ -70,7 +69,7 @@ export class Reconfiguration {
   constructor(
     node: Reconfigurable,
     configuration: Configuration,
-    takers: SettingsTakers = {},
+    takers: SettingsTakers,
   ) {
     this.#node = node;
     this.#configuration = configuration;
@@ -153,9 +152,7 @@ export class Reconfiguration {
     const before = this.#startingPoint(after);
     const { changes: written, steps } = configurationDifference(before, after);
     const changes = new Map(written);
-    const stuck = [...changes].filter(([setting, kind]) =>
-      this.#needsRestart(setting, kind, after)
-    );
+    const stuck = [...changes].filter(([, kind]) => kind === "needs_restart");
     if (stuck.length > 0) {
       const problems = stuck.map(([setting]) => ({
         ...placeOf(setting.split(".")),
@@ -190,21 +187,9 @@ export class Reconfiguration {
       return { ok: false, problems };
     }
     const isLogging = [...changes.keys()].some(isOf("logging"));
-    if (isLogging) this.#takers.logging?.(after.logging);
+    if (isLogging) this.#takers.logging(after.logging);
     this.#configuration = after;
     return { ok: true, changes };
-  }
-
-  #needsRestart(
-    setting: string,
-    kind: ChangeKind,
-    { rest_ssl }: Configuration,
-  ): boolean {
-    if (kind === "needs_restart") return true;
-    const { http, logging } = this.#takers;
-    return isOf("rest_ssl")(setting) && !http ||
-      isOf("http")(setting) && !http && rest_ssl !== undefined ||
-      isOf("logging")(setting) && !logging;
   }
 
   /** Changes of the distribution and the HTTP server, of which a node has one each. The latter may add to `changes`. */
@@ -213,9 +198,8 @@ export class Reconfiguration {
     before: Configuration,
     after: Configuration,
   ): readonly Work[] {
-    const changed = [...changes.keys()];
     const works: Work[] = [];
-    if (changed.some(isOf("distribution"))) {
+    if (changes.keys().some(isOf("distribution"))) {
       const take = ({ distribution }: Configuration) => () =>
         this.#node.reconfigureDistribution(
           fromFile(distribution as DistributionSettings),
@@ -223,17 +207,15 @@ export class Reconfiguration {
       const where = ["distribution"];
       works.push({ where, does: take(after), undo: take(before) });
     }
-    const { http } = this.#takers;
-    if (http || changed.some(isOf("http"))) {
-      const take = (settings: Configuration) => async () => {
-        const more = await (http?.(settings) ??
-          this.#node.reconfigureHttp(settings.http as HttpSettings));
-        for (const [setting, kind] of more ?? []) changes.set(setting, kind);
-      };
-      const where = ["http"];
-      works.push({ where, does: take(after), undo: take(before) });
-    }
-    return works;
+    const take = (settings: Configuration) => async () => {
+      const more = await this.#takers.http(settings);
+      for (const [setting, kind] of more ?? []) changes.set(setting, kind);
+    };
+    return [...works, {
+      where: ["http"],
+      does: take(after),
+      undo: take(before),
+    }];
   }
 
   /** A change of one topology or overlay, each part with its reverse. */

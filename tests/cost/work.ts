@@ -8,7 +8,6 @@ import { createMachine, fromCallback, fromTransition } from "xstate";
 import type { ActorEvent, LocalActor } from "../../src/api/erlang.ts";
 import { type Node, type Reply, startNode, waitForMembers } from "../../mod.ts";
 import { simulation } from "../../src/sim/mod.ts";
-import { Reconfiguration } from "../../src/http/reconfiguration.ts";
 import {
   checkConfiguration,
   nodeSettingsOf,
@@ -29,6 +28,7 @@ import {
   overlayCluster,
   rawSocket,
 } from "../support/overlay_cluster.ts";
+import { reconfigurationOf } from "../support/reconfiguration.ts";
 import { settled } from "../support/settled.ts";
 import { cluster } from "../support/sim_cluster.ts";
 import { configuredOnly } from "../support/sim_distribution.ts";
@@ -417,7 +417,7 @@ export const work: Readonly<Record<string, (n: number) => Promise<void>>> = {
       sim.host("10.0.0.1"),
     );
     const node = await settled(sim, starting);
-    const follows = new Reconfiguration(node, configuration);
+    const follows = reconfigurationOf(node, configuration);
     const { text } = configurationOf(20_000);
     const result = await settled(sim, follows.reconfigure(text));
     assert(result.ok, JSON.stringify(result));

@@ -1,3 +1,4 @@
+import { reconfigurationOf } from "../support/reconfiguration.ts";
 import { seedOf, tries } from "../support/sim_scenario.ts";
 import assert from "node:assert/strict";
 import fc from "fast-check";
@@ -58,7 +59,7 @@ async function following(file: ConfigurationFile): Promise<Following> {
       (event) => events.push(event),
     ),
   );
-  const reconfiguration = new Reconfiguration(node, configuration);
+  const reconfiguration = reconfigurationOf(node, configuration);
   return {
     sim,
     ports,
@@ -317,6 +318,7 @@ Deno.test("a refused file keeps settings from run time, and stops no overlay tha
     node.overlays.reconfigure("one", office({ max_quarantined: 77 })),
   );
   const refusing = new Reconfiguration(node, configurationOf(file), {
+    logging: () => {},
     http: () => Promise.reject(new Error("no such port")),
   });
   const text = JSON.stringify({
@@ -328,7 +330,7 @@ Deno.test("a refused file keeps settings from run time, and stops no overlay tha
   assert(!events.some(({ type }) => type === "overlay_stopped"));
 });
 
-Deno.test("log and HTTP settings go to their handlers, and log settings without a handler need a restart", async () => {
+Deno.test("log and HTTP settings go to their handlers", async () => {
   const taken: unknown[] = [];
   await using place = await following({});
   const { node } = place;
@@ -347,11 +349,7 @@ Deno.test("log and HTTP settings go to their handlers, and log settings without 
       http: { port },
       logging: { level },
     });
-  const bare = new Reconfiguration(node, configuration);
-  const without = await bare.reconfigure(file(8_081, "debug"));
-  const [stuck, ...more] = messagesOf(without);
-  assert.match(stuck!, /logging: a change needs a restart of the node/);
-  assert.deepEqual(more, []);
+
   assert((await both.reconfigure(file(8_081, "debug"))).ok);
   assert.deepEqual(taken.splice(0), [8_081, "debug"]);
   const [problem] = messagesOf(await both.reconfigure(file(1, "error")));

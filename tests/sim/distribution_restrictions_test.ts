@@ -6,11 +6,11 @@
 import assert from "node:assert/strict";
 import { type NodeEvent, type NodeSettings, startNode } from "../../mod.ts";
 import { MemoryStore } from "rookery/durable";
-import { Reconfiguration } from "../../src/http/reconfiguration.ts";
 import { refuseOmissions } from "../../src/protocol/distribution/omissions.ts";
 import { resolveDistribution } from "../../src/protocol/distribution/settings.ts";
 import { readConfiguration } from "../../src/protocol/settings/read_configuration.ts";
 import { type Simulation, simulation } from "../../src/sim/mod.ts";
+import { reconfigurationOf } from "../support/reconfiguration.ts";
 import { eventsOf, nodesOf } from "../support/sim_distribution.ts";
 import { scenario } from "../support/sim_scenario.ts";
 
@@ -82,7 +82,7 @@ Deno.test("a settings file may drop a restriction", async () => {
   await using _kiosk = await start(sim, "kiosk@10.0.0.2");
   const read = readConfiguration(JSON.stringify({ distribution }));
   assert(read.ok);
-  const file = new Reconfiguration(hub.node, read.value.configuration);
+  const file = reconfigurationOf(hub.node, read.value.configuration);
   const text = JSON.stringify({ distribution: { cookie } });
   assert((await sim.settle(file.reconfigure(text))).ok);
   await sim.advanceAsync(60_000);

@@ -5,11 +5,11 @@
  */
 import assert from "node:assert/strict";
 import { connectOverlay, SettingsError, startNode } from "../../mod.ts";
-import { Reconfiguration } from "../../src/http/reconfiguration.ts";
 import { nodeSettingsOf } from "../../src/protocol/settings/configuration.ts";
 import { withPresentSecrets } from "../../src/protocol/settings/placeholders.ts";
 import { readConfiguration } from "../../src/protocol/settings/read_configuration.ts";
 import { Secret } from "../../src/wire/secret.ts";
+import { reconfigurationOf } from "../support/reconfiguration.ts";
 import { cluster } from "../support/sim_cluster.ts";
 import { configuredOnly } from "../support/sim_distribution.ts";
 
@@ -101,7 +101,7 @@ Deno.test("a reloaded file with placeholders keeps the secrets in force", async 
   await using formed = await cluster(1, { seed: 1 }, settings);
   const { sim, members: [{ node }] } = formed;
   await sim.settle(node.overlays.add("office", overlays!["office"]!));
-  const file = new Reconfiguration(node, configuration);
+  const file = reconfigurationOf(node, configuration);
   const reload = (more = {}) =>
     sim.settle(file.reconfigure(fileWith("protected", more)));
   assert.deepEqual(await reload(), { ok: true, changes: new Map() });

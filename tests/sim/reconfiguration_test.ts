@@ -7,7 +7,6 @@ import {
   type ConfigurationFile,
   nodeSettingsOf,
 } from "../../src/protocol/settings/configuration.ts";
-import { Reconfiguration } from "../../src/http/reconfiguration.ts";
 import { simulation } from "../../src/sim/mod.ts";
 import {
   configurationFiles,
@@ -15,6 +14,7 @@ import {
   topologySettings,
   withoutUndefined,
 } from "../support/configurations.ts";
+import { reconfigurationOf } from "../support/reconfiguration.ts";
 import { scenario, tries } from "../support/sim_scenario.ts";
 import { HttpPorts } from "../support/http_ports.ts";
 
@@ -114,7 +114,7 @@ scenario(
           if (isOurs && losses.has(event.type)) losing.push(event);
         },
       );
-      const reconfiguration = new Reconfiguration(node, configuration);
+      const reconfiguration = reconfigurationOf(node, configuration);
       return { node, ports, reconfiguration };
     });
     await sim.advanceAsync(10);

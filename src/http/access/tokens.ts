@@ -5,10 +5,9 @@
  * @module
  */
 import { createHash } from "node:crypto";
-import type { EventStream } from "../../api/event_stream.ts";
-import type { NodeEvent } from "../../api/events.ts";
 import type { Random } from "../../ports/world.ts";
 import { hexOf } from "../../wire/built_ins.ts";
+import type { RestParts } from "../host.ts";
 
 /** 256 bits, too many to guess. */
 const tokenBytes = 32;
@@ -19,18 +18,12 @@ export class OverlayTokens {
   readonly #tokens = new Map<string, string>();
   /** Overlay names by the hash of their token. */
   readonly #overlays = new Map<string, string>();
-  readonly #names: () => readonly string[];
+
   readonly #unsubscribe: () => void;
 
-  constructor(
-    random: Random,
-    host: {
-      readonly events: EventStream<NodeEvent>;
-      readonly overlays: { names(): readonly string[] };
-    },
-  ) {
+  constructor({ random, host }: RestParts) {
     this.#random = random;
-    this.#names = () => host.overlays.names();
+
     this.#unsubscribe = host.events.listen((event) => {
       if (event.type !== "overlay_stopped") return;
       const token = this.#tokens.get(event.overlay);
@@ -56,10 +49,6 @@ export class OverlayTokens {
 
   overlayOf(token: string): string | undefined {
     return this.#overlays.get(hash(token));
-  }
-
-  all(): readonly (readonly [overlay: string, token: string])[] {
-    return this.#names().map((name) => [name, this.of(name)]);
   }
 }
 

@@ -12,13 +12,12 @@ import { gossiperlRoutes } from "./gossiperl.ts";
 import { logRoutes } from "./log.ts";
 import { actorRoutes, operationRoutes } from "./operation.ts";
 import type { Route, TaggedRoute } from "../route.ts";
-import { superuserRoutes } from "./gossiperl_superuser.ts";
 import { v1OverlayRoutes } from "./overlays.ts";
 import { v1Routes } from "./node.ts";
 
 /** All routes, in the order of the documentation. */
 export const routes: readonly TaggedRoute[] = [
-  ...tagged("gossiperl", gossiperlRoutes, superuserRoutes),
+  ...tagged("gossiperl", gossiperlRoutes),
   ...tagged(
     "v1",
     v1Routes,

@@ -178,7 +178,7 @@ type Unchecked = Readonly<Record<string, unknown>>;
 
 /** Moves gossiperl's aliases into `http`, where they are validated. */
 function withoutRestNames(given: Unchecked) {
-  const { http = {}, ...others } = given;
+  const { http = {}, ...others }: Record<string, unknown> = given;
   const names = Object.keys(restNames).filter((name) =>
     Object.hasOwn(given, name)
   );
@@ -186,24 +186,19 @@ function withoutRestNames(given: Unchecked) {
   if (names.length === 0 && !isTls || !isObject(http)) {
     return { taken: given, findings: [] };
   }
-  const aliases: [string, string][] = names.map((
-    name,
-  ) => [name, restNames[name]!]);
-  const twice = isTls ? [...aliases, ["rest_ssl", "tls"] as const] : aliases;
-  const findings = twice.filter(([, ours]) => Object.hasOwn(http, ours))
-    .map(([name, ours]): Finding => ({
-      path: [name],
-      text: `${name}: http.${ours} is set as well; remove one of them`,
-    }));
-  const rest = Object.fromEntries(
-    Object.entries(others).filter(([name]) => !names.includes(name)),
-  );
-  const moved = Object.fromEntries(
-    aliases.map(([name, ours]) => [ours, given[name]]),
-  );
+  const ours: Record<string, unknown> = { ...http }, findings: Finding[] = [];
+  const move = (name: string, setting: string, value: unknown): void => {
+    const text = `${name}: http.${setting} is set as well; remove one of them`;
+    if (Object.hasOwn(http, setting)) findings.push({ path: [name], text });
+    ours[setting] = value;
+  };
+  for (const name of names) {
+    move(name, restNames[name]!, given[name]);
+    delete others[name];
+  }
   // The program that reads the files reports errors in them.
-  const ours = { ...http, ...moved, ...(isTls && { tls: true }) };
-  return { taken: { ...rest, http: ours }, findings };
+  if (isTls) move("rest_ssl", "tls", true);
+  return { taken: { ...others, http: ours }, findings };
 }
 
 /** Converts `http.address` to `rest_ip` if the file uses that name. */

@@ -4,7 +4,13 @@
  * @module
  */
 import * as v from "valibot";
-import { notAList, settingsObject, text, whole } from "./checks.ts";
+import {
+  inheritedNames,
+  notAList,
+  settingsObject,
+  text,
+  whole,
+} from "./checks.ts";
 
 /** Settings of the log. All are optional. */
 export interface LoggingSettings {
@@ -38,9 +44,6 @@ export const logLevel = v.picklist(
 
 /** One hour. */
 const foldSecondsMax = 3_600;
-
-/** Keys that valibot silently drops from records. */
-const inheritedNames = ["__proto__", "prototype", "constructor"];
 
 const levelEntries = {
   level: v.optional(logLevel, "info"),
