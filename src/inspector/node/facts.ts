@@ -20,12 +20,6 @@ export const listedMax = 5_000;
 /** Most subscribers of an overlay listed, and most types of each. */
 const subscribersMax = 200, typesMax = 20;
 
-/**
- * The interval between updates grows by this for each listed item, in ms. 5,000 of them take half a megabyte and are sent
- * every 4 s, so that they don't pool out other data. The page computes rates over 5 s.
- */
-const pauseMsPerListed = 0.8;
-
 type FactsHost = Pick<
   Node,
   "overlays" | "topologies" | "peers" | "nodes"
@@ -64,37 +58,6 @@ export function nodeFacts(
     ),
     connections: node.nodes().slice(0, listedMax).map(connectionFacts),
   };
-}
-
-/** Caches facts, the longer the more there are. */
-export class PacedFacts {
-  readonly #collect: () => NodeFacts;
-  readonly #nowMs: () => number;
-  #facts: NodeFacts | undefined;
-  #dueMs = 0;
-
-  constructor(collect: () => NodeFacts, nowMs: () => number) {
-    this.#collect = collect;
-    this.#nowMs = nowMs;
-  }
-
-  /** Facts that may be a few seconds old. */
-  now(): NodeFacts {
-    const nowMs = this.#nowMs();
-    if (this.#facts && nowMs < this.#dueMs) return this.#facts;
-    this.#facts = this.#collect();
-    this.#dueMs = nowMs + listedIn(this.#facts) * pauseMsPerListed;
-    return this.#facts;
-  }
-}
-
-function listedIn({ overlays, topologies, connections }: NodeFacts): number {
-  const lists = [
-    ...overlays.map(({ members }) => members),
-    ...topologies.map(({ peers }) => peers),
-    connections,
-  ];
-  return lists.reduce((sum, { length }) => sum + length, 0);
 }
 
 function memberFacts(

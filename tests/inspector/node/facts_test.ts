@@ -3,11 +3,7 @@ import * as v from "valibot";
 import fc from "fast-check";
 import { defineOverlay, type MemberView, type Node } from "../../../mod.ts";
 import type { RunningOverlays } from "../../../src/overlays/overlays.ts";
-import {
-  listedMax,
-  nodeFacts,
-  PacedFacts,
-} from "../../../src/inspector/node/facts.ts";
+import { listedMax, nodeFacts } from "../../../src/inspector/node/facts.ts";
 import {
   gathered,
   multicast,
@@ -151,24 +147,6 @@ Deno.test("a connection has the path of its actor and its properties", () => {
   assert.deepEqual(facts.connections, [
     { node: "in@h", path, about: { sinceMs: 2, messagesIn: 3 } },
   ]);
-});
-
-Deno.test("long lists are updated less often than short ones", () => {
-  const updatesWithin10s = (connections: number) => {
-    let updates = 0, nowMs = 0;
-    const none = { overlays: [], topologies: [] };
-    const facts = new PacedFacts(() => {
-      updates++;
-      const one = { node: "a@h", about: {} };
-      return { ...none, connections: Array(connections).fill(one) };
-    }, () => nowMs);
-    for (; nowMs < 10_000; nowMs += 1_000) facts.now();
-    return updates;
-  };
-  assert.equal(updatesWithin10s(0), 10);
-  assert.equal(updatesWithin10s(100), 10);
-  assert.equal(updatesWithin10s(2_000), 5);
-  assert.equal(updatesWithin10s(5_000), 3);
 });
 
 Deno.test("facts have each subscriber's types, backlog and retransmissions", async () => {

@@ -117,6 +117,26 @@ Deno.test("facts are collected at most once a second, and sent when they changed
   assert.deepEqual(viewer.take().map(({ facts }) => facts), [facts]);
 });
 
+Deno.test("long lists of facts are updated less often than short ones", async () => {
+  const updatesWithin10s = async (count: number): Promise<number> => {
+    let updates = 0;
+    using at = inspected([{ id: "hall", logic: lamp }], {
+      facts() {
+        updates++;
+        const connections = Array(count).fill({ node: "a@h", about: {} });
+        return { overlays: [], topologies: [], connections };
+      },
+    });
+    at.connect();
+    await at.pass(9_900);
+    return updates;
+  };
+  assert.equal(await updatesWithin10s(0), 10);
+  assert.equal(await updatesWithin10s(100), 10);
+  assert.equal(await updatesWithin10s(2_500), 5);
+  assert.equal(await updatesWithin10s(5_000), 3);
+});
+
 Deno.test("a hub doesn't grow during a long time of changes", async () => {
   const seconds = isFullRun ? 3_600 : 1_200;
   using at = inspected([
