@@ -36,8 +36,8 @@ export function ignoredLine(
 
 export class SettingsFile {
   readonly path: string;
-  /** Settings in the file that only gossiperl uses. */
-  readonly ignored: readonly string[];
+  /** Lists the settings in the file that only gossiperl uses, if there are any. */
+  readonly ignoredLine: string | undefined;
   readonly #configuration: Configuration;
   #reconfiguration: Reconfiguration | undefined;
 
@@ -54,12 +54,7 @@ export class SettingsFile {
       throw new UsageError(lines.join("\n"));
     }
     this.#configuration = read.value.configuration;
-    this.ignored = read.value.ignored;
-  }
-
-  /** Lists the ignored settings, if there are any. */
-  get ignoredLine(): string | undefined {
-    return ignoredLine(this.path, this.ignored);
+    this.ignoredLine = ignoredLine(path, read.value.ignored);
   }
 
   /** The running node's configuration; before {@linkcode follow}, that of the file. */
@@ -152,12 +147,10 @@ export class SettingsFile {
       const text = Object.entries(changes)
         .map(([setting, kind]) => `${setting}${effects[kind]}`).join(", ");
       const event = { event: "settings_applied", file: path, changes };
-      if (quiet) return;
-      out.line(
-        json ? printable(JSON.stringify(event)) : printable(
-          `${path}  settings applied: ${text || "nothing changed"}`,
-        ),
-      );
+      const line = json
+        ? JSON.stringify(event)
+        : `${path}  settings applied: ${text || "nothing changed"}`;
+      if (!quiet) out.line(printable(line));
       return;
     }
     for (const problem of result.problems) {

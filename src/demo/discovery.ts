@@ -5,6 +5,7 @@
  */
 import type { Node } from "../api/node.ts";
 import { TopologyError } from "../api/topologies.ts";
+import { inTime } from "../ports/in_time.ts";
 import type { Clock } from "../ports/world.ts";
 import { causeOf } from "../protocol/advice.ts";
 import type { GossipSettings } from "../protocol/settings/node.ts";
@@ -39,10 +40,7 @@ export async function discoverEachOther(
       if (event.type === "node_up" && areConnected()) resolve(undefined);
     })
   );
-  const timer = clock.setTimeout(
-    () => resolve("the nodes didn't receive each other's heartbeats"),
-    meetingMsMax,
-  );
+
   try {
     for (const node of nodes) {
       await node.topologies.add(topology, {
@@ -54,12 +52,13 @@ export async function discoverEachOther(
         resolve(causeOf(error.reason));
       });
     }
-    const cause = await promise;
+    const late = (): string =>
+      "the nodes didn't receive each other's heartbeats";
+    const cause = await inTime(clock, meetingMsMax, promise, late);
     if (cause === undefined) return undefined;
     for (const node of nodes) await node.topologies.remove(topology);
     return cause;
   } finally {
-    clock.clearTimeout(timer);
     for (const unsubscribe of subscriptions) unsubscribe();
   }
 }

@@ -69,24 +69,17 @@ function printReport(
     : `${misfits.toLocaleString("en")} of ${count} don't fit`;
   console.log(printable(`${type}: ${summary}`));
   printReasons(reasons);
-  if (additions.length > 0) {
-    const when = isWoken
-      ? "these continue now"
-      : "these continue when they are loaded. After you deploy, run this with --wake";
-    console.log(printable(`${type}: ${when}`));
-    printReasons(additions);
-  }
-  if (doubts.length > 0) {
-    console.log(
-      printable(
-        `${type}: these fit, but may wait for ever, so check them yourself`,
-      ),
-    );
-    printReasons(doubts);
-  }
-  if (warnings) {
-    console.log(printable(`${type}: these fit, but their data would change`));
-    printReasons(warnings);
+  const when = isWoken
+    ? "these continue now"
+    : "these continue when they are loaded. After you deploy, run this with --wake";
+  const sections = [
+    [when, additions],
+    ["these fit, but may wait for ever, so check them yourself", doubts],
+    ["these fit, but their data would change", warnings ?? []],
+  ] as const;
+  for (const [title, found] of sections) {
+    if (found.length > 0) console.log(printable(`${type}: ${title}`));
+    printReasons(found);
   }
 }
 
@@ -94,10 +87,7 @@ function printReasons(reasons: TypeReport["reasons"]): void {
   for (const { reason, actors, examples } of reasons) {
     const more = actors > examples.length ? ", …" : "";
     console.log(printable(`  ${reason}`));
-    console.log(
-      printable(
-        `    ${actors.toLocaleString("en")}: ${examples.join(", ")}${more}`,
-      ),
-    );
+    const count = actors.toLocaleString("en");
+    console.log(printable(`    ${count}: ${examples.join(", ")}${more}`));
   }
 }

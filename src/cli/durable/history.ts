@@ -49,7 +49,7 @@ export async function history(
         ...{ number, at_ms: atMs, state: value, event: JSON.parse(event) },
         ...lacksPayload && { lacks_payload: true },
       })));
-      return storeCodes.ok;
+      return;
     }
     const reason = parkedReason(stored);
     const headline = reason === undefined
@@ -68,6 +68,5 @@ export async function history(
     if (steps.length === limit && last > 1) {
       console.log(`Next page: --before ${last}`);
     }
-    return storeCodes.ok;
   });
 }

@@ -21,7 +21,7 @@ import { UsageError } from "../options/secret.ts";
 import { shellWord } from "../shell_word.ts";
 import { tableLines } from "../table.ts";
 import { keyPrefixOf } from "./names.ts";
-import { storeCodes, type StoreOptions, useStore } from "./store.ts";
+import { type StoreOptions, useStore } from "./store.ts";
 import { printLines, timeText } from "./text.ts";
 import type { Waiting } from "../../api/durable_waiting.ts";
 import { waitingOf } from "../../durable/operate/waiting.ts";
@@ -83,7 +83,6 @@ export async function list(
         console.log(`Next page: --after ${shellWord(placeOf(actors.at(-1)!))}`);
       }
     }
-    return storeCodes.ok;
   });
 }
 
@@ -199,6 +198,5 @@ export async function counts(
       ]));
       printLines(tableLines(columns, cells));
     }
-    return storeCodes.ok;
   });
 }

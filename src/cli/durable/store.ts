@@ -28,10 +28,10 @@ export const storeCodes = { ok: 0, failed: 1, unavailable: 3 } as const;
 
 type Store = ReturnType<typeof storeAt>;
 
-/** Runs a command, and returns its exit code. It refuses tables that aren't migrated, unless the command `readsEarlier` ones. */
+/** Runs a command, and returns its exit code, which is 0 by default. It refuses tables that aren't migrated, unless the command `readsEarlier` ones. */
 export function useStore(
   options: StoreOptions,
-  run: (store: DurableStore) => Promise<number>,
+  run: (store: DurableStore) => Promise<number | void>,
   readsEarlier: boolean = false,
 ): Promise<number> {
   return withStore(options, async (store) => {
@@ -56,7 +56,6 @@ export function migrate(options: StoreOptions): Promise<number> {
     store.openWarnings.forEach(printWarning);
     if (options.json) printJson({ ok: true });
     else console.log("The tables are up to date");
-    return storeCodes.ok;
   });
 }
 
@@ -70,11 +69,11 @@ export function printWarning(text: string): void {
 
 async function withStore(
   options: StoreOptions,
-  run: (store: Store) => Promise<number>,
+  run: (store: Store) => Promise<number | void>,
 ): Promise<number> {
   try {
     await using store = await storeIn(options);
-    return await run(store);
+    return await run(store) ?? storeCodes.ok;
   } catch (error) {
     if (error instanceof UsageError) throw error;
     printError((error as Error).message);

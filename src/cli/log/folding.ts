@@ -48,7 +48,8 @@ export class Folding<Line> {
       fold.count++;
       return;
     }
-    if (this.#folds.size >= foldedLinesMax) this.#removeOldest();
+    const [oldest] = this.#folds.keys();
+    if (this.#folds.size >= foldedLinesMax) this.#remove(oldest!);
     this.#folds.set(key, { line, count: 0 });
     this.#timer ??= this.#clock.setTimeout(this.#endInterval, this.#everyMs);
     this.#write(line, 0);
@@ -56,10 +57,7 @@ export class Folding<Line> {
 
   /** Writes all counted lines, and forgets them. */
   flush(): void {
-    for (const { line, count } of this.#folds.values()) {
-      if (count > 0) this.#write(line, count);
-    }
-    this.#folds.clear();
+    for (const key of this.#folds.keys()) this.#remove(key);
     if (this.#timer !== undefined) this.#clock.clearTimeout(this.#timer);
     this.#timer = undefined;
   }
@@ -67,11 +65,8 @@ export class Folding<Line> {
   readonly #endInterval = (): void => {
     this.#timer = undefined;
     for (const [key, fold] of this.#folds) {
-      if (fold.count === 0) {
-        this.#folds.delete(key);
-        continue;
-      }
-      this.#write(fold.line, fold.count);
+      if (fold.count === 0) this.#folds.delete(key);
+      else this.#write(fold.line, fold.count);
       fold.count = 0;
     }
     if (this.#folds.size > 0) {
@@ -79,8 +74,8 @@ export class Folding<Line> {
     }
   };
 
-  #removeOldest(): void {
-    const [key, { line, count }] = this.#folds.entries().next().value!;
+  #remove(key: string): void {
+    const { line, count } = this.#folds.get(key)!;
     this.#folds.delete(key);
     if (count > 0) this.#write(line, count);
   }
