@@ -5,9 +5,10 @@
  * @module
  */
 import { createHash } from "node:crypto";
+import type { EventStream } from "../../api/event_stream.ts";
+import type { NodeEvent } from "../../api/events.ts";
 import type { Random } from "../../ports/world.ts";
 import { hexOf } from "../../wire/built_ins.ts";
-import type { RestParts } from "../host.ts";
 
 /** 256 bits, too many to guess. */
 const tokenBytes = 32;
@@ -21,10 +22,10 @@ export class OverlayTokens {
 
   readonly #unsubscribe: () => void;
 
-  constructor({ random, host }: RestParts) {
+  constructor(random: Random, events: EventStream<NodeEvent>) {
     this.#random = random;
 
-    this.#unsubscribe = host.events.listen((event) => {
+    this.#unsubscribe = events.listen((event) => {
       if (event.type !== "overlay_stopped") return;
       const token = this.#tokens.get(event.overlay);
       if (token === undefined) return;
