@@ -2,7 +2,7 @@
  * When a copy that belongs elsewhere stops taking messages, and when it may leave.
  *
  * A copy takes messages until it pauses, however long that takes. Only a stop of its node, a second copy, or the loss of
- * its host's store sets a deadline. A copy that still works shortly before it is frozen: it takes no messages, so that its
+ * its host's store sets a deadline. A copy that still works shortly before it is paused: it takes no messages, so that its
  * work comes to an end.
  *
  * @module
@@ -14,8 +14,8 @@ import { CONFIRM_MS } from "./outgoing.ts";
 /** The parts of `drain_ms` for which a copy that must move may go on working, and may wait for its events. */
 const PATIENCE = 0.8, CONFIRMING = 0.9;
 
-/** Limit of the time for which a copy is frozen, in ms. It must stay well below the time limit of calls. */
-const FROZEN_MS_MAX = 2_000;
+/** Limit of the time for which a copy is paused, in ms. It must stay well below the time limit of calls. */
+const PAUSED_MS_MAX = 2_000;
 
 export interface DeadlinesParts {
   readonly node: string;
@@ -26,19 +26,19 @@ export interface DeadlinesParts {
 }
 
 export class Deadlines {
-  /** When a copy was last frozen. */
-  frozenAtMs = -Infinity;
-  /** Since when the host stands by. Its copies are frozen and packed as in a stop, but none is given up. */
+  /** When a copy was last paused. */
+  pausedAtMs = -Infinity;
+  /** Since when the host stands by. Its copies are paused and packed as in a stop, but none is given up. */
   standbySinceMs = Infinity;
   readonly #parts: DeadlinesParts;
-  readonly #frozenMs: number;
+  readonly #pausedMs: number;
   #stopSinceMs = Infinity;
   /** Copies that have a second one, and since when that is known. */
   #doubles = new Map<Copy, number>();
 
   constructor(parts: DeadlinesParts) {
     this.#parts = parts;
-    this.#frozenMs = Math.min(FROZEN_MS_MAX, PATIENCE * parts.drainMs / 2);
+    this.#pausedMs = Math.min(PAUSED_MS_MAX, PATIENCE * parts.drainMs / 2);
   }
 
   get isStopping(): boolean {
@@ -63,36 +63,36 @@ export class Deadlines {
   dueAtMs(copy: Copy): number {
     return Math.min(
       this.#stopSinceMs + PATIENCE * this.#parts.drainMs,
-      (this.#doubles.get(copy) ?? Infinity) + this.#frozenMs,
+      (this.#doubles.get(copy) ?? Infinity) + this.#pausedMs,
     );
   }
 
   /**
-   * Whether a frozen copy takes a message from a node. For the first half of its time, it takes those of hosts that stop:
+   * Whether a paused copy takes a message from a node. For the first half of its time, it takes those of hosts that stop:
    * their keys must finish their work too, and may be waiting for this one.
    */
-  admits(frozenForMs: number, from: string | undefined): boolean {
+  admits(pausedForMs: number, from: string | undefined): boolean {
     const { node, hosts } = this.#parts;
-    return from !== undefined && frozenForMs < this.#frozenMs / 2 &&
+    return from !== undefined && pausedForMs < this.#pausedMs / 2 &&
       (from === node ? this.isStopping : hosts.isStopping(from));
   }
 
-  /** Whether a running copy may be packed. Freezes one that still works when its deadline is near. */
+  /** Whether a running copy may be packed. Pauses one that still works when its deadline is near. */
   mayPack(copy: Copy, nowMs: number): boolean {
     if (!copy.isWorking) return true;
-    const frozenMs = this.#frozenMs;
+    const pausedMs = this.#pausedMs;
     const dueAtMs = Math.min(
       this.dueAtMs(copy),
       this.standbySinceMs + PATIENCE * this.#parts.drainMs,
     );
-    if (copy.state.type === "running" && nowMs >= dueAtMs - frozenMs) {
-      copy.freeze(nowMs);
-      this.frozenAtMs = nowMs;
+    if (copy.state.type === "running" && nowMs >= dueAtMs - pausedMs) {
+      copy.pause(nowMs);
+      this.pausedAtMs = nowMs;
     }
     const { state } = copy;
-    // Behind many others, it may have been frozen late. The default drain waits for that.
-    return state.type === "frozen" && nowMs >= dueAtMs &&
-      (!this.#parts.isDrainDefault || nowMs - state.sinceMs >= frozenMs);
+    // Behind many others, it may have been paused late. The default drain waits for that.
+    return state.type === "paused" && nowMs >= dueAtMs &&
+      (!this.#parts.isDrainDefault || nowMs - state.sinceMs >= pausedMs);
   }
 
   /** Whether a packed copy may be offered. It first waits for its events to arrive. */

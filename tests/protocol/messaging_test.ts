@@ -217,12 +217,12 @@ Deno.test("the next sweep is due at the first deadline, also of a request that h
   assert.equal(messaging.dueMs, 300);
 });
 
-Deno.test("a frozen actor at which somebody is present needs every sweep", async () => {
+Deno.test("a paused actor at which somebody is present needs every sweep", async () => {
   const { messaging, room, pass, nowMs } = loneNode();
   messaging.receive("b@h", annIsPresent, false);
   await pass(3_000);
   assert.equal(messaging.dueMs, 10_000);
-  Object.assign(room, { isFrozen: true });
+  Object.assign(room, { isPaused: true });
   await pass(100);
   assert(messaging.dueMs <= nowMs());
 });
