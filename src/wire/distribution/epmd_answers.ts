@@ -68,7 +68,7 @@ interface NamesAnswer {
 
 export type EpmdAnswer = PortAnswer | NotFound | AliveAnswer | NamesAnswer;
 
-type Answer<Value> = Result<Value, EpmdErrorCode>;
+type Decoded<Value> = Result<Value, EpmdErrorCode>;
 
 /**
  * Encodes an answer. Answers have no length prefix.
@@ -103,7 +103,7 @@ export function encodeEpmdAnswer(answer: EpmdAnswer): Uint8Array {
 /** Decodes the answer to `port_please`. */
 export function decodePortAnswer(
   bytes: Uint8Array,
-): Answer<PortAnswer | NotFound> {
+): Decoded<PortAnswer | NotFound> {
   const reader = new ByteReader<EpmdErrorCode>(bytes);
   if (reader.u8() !== AnswerTag.PORT) reader.fail("unknown_message", 0);
   const isFound = reader.u8() === 0;
@@ -114,7 +114,7 @@ export function decodePortAnswer(
 }
 
 /** Decodes the answer to `alive`, in its current or old form. */
-export function decodeAliveAnswer(bytes: Uint8Array): Answer<AliveAnswer> {
+export function decodeAliveAnswer(bytes: Uint8Array): Decoded<AliveAnswer> {
   const reader = new ByteReader<EpmdErrorCode>(bytes);
   const tag = reader.u8();
   const isOld = tag === AnswerTag.OLD_ALIVE;
@@ -125,7 +125,7 @@ export function decodeAliveAnswer(bytes: Uint8Array): Answer<AliveAnswer> {
 }
 
 /** Decodes the answer to `names` as far as it has arrived. It is complete only when the connection closes. */
-export function decodeNamesAnswer(bytes: Uint8Array): Answer<NamesAnswer> {
+export function decodeNamesAnswer(bytes: Uint8Array): Decoded<NamesAnswer> {
   if (bytes.length > EPMD_NAMES_BYTES_MAX) {
     return refuse("too_large", EPMD_NAMES_BYTES_MAX);
   }
@@ -164,7 +164,7 @@ function entryOf(line: string): EpmdEntry | undefined {
 function answerOf<Value>(
   reader: ByteReader<EpmdErrorCode>,
   value: Value,
-): Answer<Value> {
+): Decoded<Value> {
   reader.end();
   return reader.result(value);
 }
