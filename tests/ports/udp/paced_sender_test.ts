@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import process from "node:process";
-import { setImmediate } from "node:timers";
+import { clearTimeout, setImmediate, setTimeout } from "node:timers";
 import {
   PacedSender,
   SENDS_WAITING_MAX,
@@ -70,6 +70,30 @@ Deno.test("a sender yields to the event loop after a few sends", async () => {
   }
   assert(atTurns.at(-1)! >= 5 * sendsInTurn, `${atTurns}`);
   sender.stop();
+});
+
+Deno.test({
+  name:
+    "after 64 sends in a row, a sender waits for a datagram or a timer, so that Deno reads its sockets",
+  ignore: !onDeno,
+  async fn() {
+    const { sender, transmitted } = start();
+    sender.start();
+    let sentAtTimer = 0;
+    const timer = setTimeout(() => sentAtTimer = transmitted.length, 0);
+    for (const number of numbers(0, 200)) sender.send(datagram(number));
+    await turns(() => transmitted.length > 64);
+    clearTimeout(timer);
+    assert(sentAtTimer > 0 && sentAtTimer <= 64, `${sentAtTimer}`);
+
+    await turns(() => transmitted.length >= 128);
+    sender.received();
+    let passed = 0;
+    await turns(() => passed++ === 2);
+    assert(transmitted.length > 128);
+    await turns(() => transmitted.length === 200);
+    assert.deepEqual(transmitted, numbers(0, 200));
+  },
 });
 
 Deno.test("a sender yields sooner after large datagrams", async () => {
