@@ -80,12 +80,10 @@ export function ownEnvelope(
   return { id, payloadType, payload, bytes };
 }
 
-/** Decodes an envelope for subscribers. */
+/** Decodes an envelope for subscribers. Its payload remains a view of the whole batch. */
 export function eventOf(
-  { id, payloadType: type, payload: view }: StreamEvent,
+  { id, payloadType: type, payload }: StreamEvent,
 ): OverlayEvent {
-  // A view would retain its whole batch.
-  const payload = view.slice();
   return { type, id, fields: fieldsOf(payload), payload };
 }
 

@@ -54,3 +54,20 @@ Deno.test("publish refuses an event for which its own listener has no room", asy
   await lan.wait(100);
   assert.deepEqual(got, { events: 51, gaps: 0 });
 });
+
+Deno.test("the payload that a loop yields shares its memory with no other event", async () => {
+  const lan = new Town();
+  const nodes = [await lan.node(lan.host(1)), await lan.node(lan.host(2))];
+  const loops = nodes.map((node) =>
+    Array.fromAsync(node.overlays.subscribe("town", ["price"]))
+  );
+  await lan.wait(1_000);
+  for (let n = 0; n < 3; n++) town.via(nodes[0]!).publish({ type: "price", n });
+  await lan.wait(100);
+  for (const node of nodes) await lan.sim.settle(node.stop());
+  const events = (await Promise.all(loops)).flat();
+  assert.equal(events.length, 6);
+  for (const { payload } of events) {
+    assert.equal(payload.buffer.byteLength, payload.length);
+  }
+});

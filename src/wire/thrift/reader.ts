@@ -84,10 +84,8 @@ export class ThriftReader extends ByteReader<ThriftErrorCode> {
     const at = this.offset;
     this.advance(size);
     if (this.error !== undefined) return "";
-    // Most texts are printable, and those are faster to read.
     const text = size <= bytesMax
-      ? printableText(this.bytes, at, at + size) ??
-        utf8Text(this.bytes, at, at + size)
+      ? utf8Text(this.bytes, at, at + size)
       : undefined;
     if (text === undefined) this.addFault("bad_text", at);
     return text ?? "";

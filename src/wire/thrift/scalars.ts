@@ -29,7 +29,7 @@ interface ScalarRead {
 }
 
 /** A scalar type: its values and their encoding. */
-interface Scalar {
+export interface Scalar {
   readonly name: ScalarName;
   /** Its type byte on the wire. */
   readonly type: number;
@@ -113,10 +113,12 @@ export function scalarOf(type: number): Scalar | undefined {
 }
 
 function readString(reader: ThriftReader): ScalarRead {
-  const bytes = reader.view(reader.size());
-  const text = utf8Text(bytes, 0, bytes.length);
+  const size = reader.size(), at = reader.offset;
+  reader.advance(size);
+  const { bytes, offset } = reader;
+  const text = utf8Text(bytes, at, offset);
   return text === undefined
-    ? { type: "binary", value: new Uint8Array(bytes) }
+    ? { type: "binary", value: bytes.slice(at, offset) }
     : { type: "string", value: text };
 }
 

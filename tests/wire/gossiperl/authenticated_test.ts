@@ -53,7 +53,7 @@ Deno.test("the layout matches the table in the documentation", () => {
     head,
     encodeHead({
       keyId: "k1",
-      sender: "01".repeat(8),
+      sender: new Uint8Array(8).fill(1),
       counter: 0,
       nonce: new Uint8Array(12).fill(2),
     }).toHex(),
@@ -136,7 +136,7 @@ Deno.test("a forged counter doesn't move a sender's window", () => {
   const alice = node();
   const bob = node();
   const first = alice.seal(message);
-  const sender = "01".repeat(8);
+  const sender = new Uint8Array(8).fill(1);
   const nonce = new Uint8Array(12);
   const head = encodeHead({ keyId: "k1", sender, counter: 2 ** 50, nonce });
   const forged = new Uint8Array([...head, ...new Uint8Array(40)]);
