@@ -75,16 +75,14 @@ function openingWithAny(
     OverlayCodec<string>,
     ...OverlayCodec<string>[],
   ];
-  const open: typeof first.open = (datagram, work) => {
-    const refused = first.open(datagram, work);
+  const open: typeof first.open = (datagram) => {
+    const refused = first.open(datagram);
     if (refused.ok) return refused;
     for (const codec of others) {
-      const opened = codec.open(datagram, work);
+      const opened = codec.open(datagram);
       if (opened.ok) return opened;
     }
     return refused;
   };
-  const openMany = (datagrams: readonly Uint8Array[]) =>
-    datagrams.map((datagram) => open(datagram));
-  return others.length === 0 ? first : { ...first, open, openMany };
+  return others.length === 0 ? first : { ...first, open };
 }

@@ -23,6 +23,7 @@ import {
   createHash,
   type Decipheriv,
 } from "node:crypto";
+import { ByteWriter } from "./writer.ts";
 
 /** Bytes of an AES block and of the IV. */
 const AES_BLOCK_BYTES = 16;
@@ -30,9 +31,6 @@ const AES_BLOCK_BYTES = 16;
 interface RandomBytes {
   bytes(count: number): Uint8Array;
 }
-
-/** Enough for most packets. The buffer grows for others. */
-const INPUT_BYTES = 2_048;
 
 const ALGORITHM = "aes-256-cbc";
 
@@ -46,7 +44,7 @@ export class Aes256Cbc {
   #cipher: Cipheriv | undefined;
   #decipher: Decipheriv | undefined;
   /** A reusable buffer for the IV and the padded text. */
-  #input = new Uint8Array(INPUT_BYTES);
+  readonly #input = new ByteWriter();
 
   /** The key is the SHA-256 of `secret` in UTF-8. */
   constructor(secret: string, random: RandomBytes) {
@@ -72,42 +70,14 @@ export class Aes256Cbc {
    * @throws {RangeError} If the length is not a positive multiple of 16.
    */
   encipher(padded: Uint8Array): Uint8Array {
-    return this.#encipher(this.#lay(padded, 0));
-  }
-
-  /**
-   * Encrypts several texts in one call of the cipher, which takes half the time. Each gets its own IV. Copies each text
-   * before it requests the next, so they may share memory. Returns `iv ‖ ciphertext` for each.
-   *
-   * @throws {RangeError} If a length is not a positive multiple of 16. Nothing is encrypted then.
-   */
-  encipherMany(padded: Iterable<Uint8Array>): readonly Uint8Array[] {
-    const ends: number[] = [];
-    let end = 0;
-    for (const each of padded) ends.push(end = this.#lay(each, end));
-    if (ends.length === 0) return [];
-    const packets = this.#encipher(end);
-    return ends.map((end, i) => packets.subarray(ends[i - 1] ?? 0, end));
-  }
-
-  /** Appends an IV and the text to the buffer at `at`. Returns the end. */
-  #lay(padded: Uint8Array, at: number): number {
     requireBlocks("encrypt", padded, AES_BLOCK_BYTES);
-    const end = at + AES_BLOCK_BYTES + padded.length;
-    if (end > this.#input.length) {
-      const grown = new Uint8Array(Math.max(end, 2 * this.#input.length));
-      grown.set(this.#input.subarray(0, at));
-      this.#input = grown;
-    }
-    this.#input.set(this.#random.bytes(AES_BLOCK_BYTES), at);
-    this.#input.set(padded, at + AES_BLOCK_BYTES);
-    return end;
-  }
-
-  #encipher(bytes: number): Uint8Array {
+    const input = this.#input;
+    input.clear();
+    input.bytes(this.#random.bytes(AES_BLOCK_BYTES));
+    input.bytes(padded);
     this.#cipher ??= createCipheriv(ALGORITHM, this.#key, ANY_IV)
       .setAutoPadding(false);
-    return this.#cipher.update(this.#input.subarray(0, bytes));
+    return this.#cipher.update(input.view());
   }
 
   /** Frees the cipher objects, which Deno never collects and reports as leaked. The next use creates new ones. */

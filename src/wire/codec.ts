@@ -9,10 +9,6 @@ import type { Result } from "./result.ts";
 export interface Codec<In, Out = In> {
   /** Decodes an untrusted datagram. Never throws. */
   open(bytes: Uint8Array): Result<In>;
-  /** Decodes several datagrams, in order. Present if that is faster than one by one. */
-  openMany?(waiting: readonly Uint8Array[]): readonly Result<In>[];
   /** Encodes a value. Throws only for invalid values, which are programming errors. */
   seal(value: Out): Uint8Array;
-  /** Encodes several values, in order. Present if that is faster than one by one. */
-  sealMany?(values: readonly Out[]): readonly Uint8Array[];
 }

@@ -20,7 +20,6 @@ import { Secret } from "../../src/wire/secret.ts";
 import { perSecond } from "./rate.ts";
 import type { Row } from "./table.ts";
 
-const batch = 64;
 const remoteAckBytesMax = 1_400;
 
 const id = "0a8e8c57-e5c5-4536-841a-0471fe8f5f36";
@@ -91,14 +90,8 @@ function plainRows(): readonly Row[] {
 function cipherRows(cipher: Aes256Cbc): readonly Row[] {
   const codec = digestCodec({ cipher });
   const datagram = codec.seal(digest);
-  const waiting = Array(batch).fill(datagram);
   return [
     perSecond("digests opened, AES-CBC", () => codec.open(datagram)),
-    perSecond(
-      `digests opened, AES-CBC, ${batch} at once`,
-      () => codec.openMany(waiting),
-      batch,
-    ),
     perSecond("digests sealed, AES-CBC", () => codec.seal(digest)),
   ];
 }

@@ -19,7 +19,7 @@ export const WAITING_MAX = 2_048;
 /** Datagrams handled in one turn. They take about 3 ms, in which 40 more arrive at 13,500 a second. */
 export const HANDLED_A_TURN_MAX = 96;
 
-/** Datagrams passed on together. Larger batches hardly make decryption faster. */
+/** Datagrams passed on together. Their listener may handle them in one step. */
 export const TOGETHER_MAX = 16;
 
 /** Passes items to `handle`, in order and in small batches. This happens in a later turn, unless the inbox is full. */

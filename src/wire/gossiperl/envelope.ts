@@ -6,7 +6,7 @@
 import { base64Of, decodeBase64 } from "../built_ins.ts";
 import { latin1Text } from "../text.ts";
 import { accept, refuse, type Result } from "../result.ts";
-import { ThriftReader, type ThriftWork } from "../thrift/reader.ts";
+import { ThriftReader } from "../thrift/reader.ts";
 import { type Kind, struct } from "../thrift/struct.ts";
 import { STOP, type ThriftErrorCode, ThriftType } from "../thrift/types.ts";
 import { ThriftWriter } from "../thrift/writer.ts";
@@ -23,24 +23,6 @@ export interface Envelope {
   readonly payload: Uint8Array;
   /** The encoded envelope without padding, for forwarding. */
   readonly bytes: Uint8Array;
-}
-
-/** A reusable buffer for payloads. */
-export class PayloadRoom {
-  #bytes = new Uint8Array(2_048);
-
-  /** Returns at least `count` bytes. Earlier results become invalid. */
-  take(count: number): Uint8Array {
-    if (count > this.#bytes.length) this.#bytes = new Uint8Array(count);
-    return this.#bytes;
-  }
-}
-
-export interface EnvelopeOptions {
-  /** Buffer for the payload, which is valid until the next use. Without it, each payload has its own memory. */
-  readonly room?: PayloadRoom;
-  /** Accumulates the cost of decoding. */
-  readonly work?: ThriftWork | undefined;
 }
 
 /** The base64 text, as a view of the input. */
@@ -71,25 +53,19 @@ const damage: ReadonlySet<ThriftErrorCode> = new Set([
   "too_deep",
 ]);
 
-/** Decodes an envelope. Its `bytes` are a view of the input. Ignores the padding after STOP. */
+/** Decodes an envelope. Its `bytes` are a view of the input, and its payload may share its memory with others. Ignores the padding after STOP. */
 export function decodeEnvelope(
   input: Uint8Array,
-  { room, work }: EnvelopeOptions = {},
 ): Result<Envelope, GossiperlErrorCode> {
   const reader = new ThriftReader(input);
   const { payloadType, text, id } = codec.read(reader);
-  if (work !== undefined) reader.tally(work);
   const { refusal, offset } = reader;
   if (refusal !== undefined) {
     const { code } = refusal;
     return refuse(damage.has(code) ? "wrong_key" : code, refusal.offset);
   }
-  const decoded = decodeBase64(latin1Text(text));
-  if (!decoded) return refuse("bad_base64", 0);
-  const { length } = decoded;
-  const payload = room?.take(length).subarray(0, length) ??
-    new Uint8Array(length);
-  payload.set(decoded);
+  const payload = decodeBase64(latin1Text(text));
+  if (!payload) return refuse("bad_base64", 0);
   const bytes = reader.bytes.subarray(0, offset);
   return accept({ id, payloadType, payload, bytes });
 }

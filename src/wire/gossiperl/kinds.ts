@@ -117,7 +117,6 @@ export const eventTypes: Kind<readonly string[]> = {
     while (types.length < count && reader.error === undefined) {
       types.push(name.read(reader));
     }
-    reader.valuesMade += types.length;
     return types;
   },
   write(writer, value) {
@@ -145,7 +144,6 @@ export function rows<Row>(
       const before = reader.fault;
       const rows: Row[] = [];
       for (let i = 0; i < count && reader.error === undefined; i++) {
-        reader.valuesMade++;
         reader.fault = undefined;
         const row = codec.read(reader);
         if (reader.fault === undefined) rows.push(row);

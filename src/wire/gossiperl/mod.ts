@@ -6,13 +6,7 @@
 export * from "./authenticated_codec.ts";
 export * from "./digest_codec.ts";
 export type * from "./digests.ts";
-export {
-  decodeEnvelope,
-  encodeEnvelope,
-  type Envelope,
-  type EnvelopeOptions,
-  PayloadRoom,
-} from "./envelope.ts";
+export { decodeEnvelope, encodeEnvelope, type Envelope } from "./envelope.ts";
 export * from "./limits.ts";
 export type { Incoming, Outgoing } from "./message.ts";
 export type { OverlayCodec } from "./overlay_codec.ts";

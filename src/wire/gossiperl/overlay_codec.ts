@@ -5,19 +5,13 @@
  */
 import type { Codec } from "../codec.ts";
 import type { Result } from "../result.ts";
-import type { ThriftWork } from "../thrift/reader.ts";
 import { DATAGRAM_BYTES_MAX } from "./limits.ts";
 import type { Incoming, Outgoing } from "./message.ts";
 
 /** A {@linkcode Codec} of digests. An error's offset refers to the layer that failed: datagram, envelope or payload. */
 export interface OverlayCodec<Code extends string>
   extends Codec<Incoming, Outgoing> {
-  /** Decodes an untrusted datagram, and adds the cost to `work`. Never throws. */
-  open(datagram: Uint8Array, work?: ThriftWork): Result<Incoming, Code>;
-  /** Decodes several datagrams, in order. May be faster than one by one. */
-  openMany(
-    datagrams: readonly Uint8Array[],
-  ): readonly Result<Incoming, Code>[];
+  open(datagram: Uint8Array): Result<Incoming, Code>;
   /**
    * Encodes a message.
    *
@@ -25,12 +19,6 @@ export interface OverlayCodec<Code extends string>
    * UDP's limit.
    */
   seal(message: Outgoing): Uint8Array;
-  /**
-   * Encodes several messages, in order. May be faster than one by one.
-   *
-   * @throws {TypeError | RangeError} As `seal` does.
-   */
-  sealMany(messages: readonly Outgoing[]): readonly Uint8Array[];
   /** Size of the largest envelope that fits into a datagram of `datagramBytesMax` bytes. */
   envelopeBytesMax(datagramBytesMax: number): number;
 }

@@ -14,7 +14,7 @@ const WORDS = 32;
 export const WINDOW_COUNTERS = (WORDS - 1) * WORD_BITS;
 
 /** Most senders to remember, at about 200 bytes each. Each start of a node is a new sender. */
-const SENDERS_MAX = 4_096;
+export const SENDERS_MAX = 4_096;
 
 export class ReplayWindow {
   readonly #seen = new Uint32Array(WORDS);
@@ -46,16 +46,6 @@ export class ReplayWindow {
 /** The windows of all senders. If there are too many, the sender that has been silent longest is forgotten. */
 export class ReplayGuard {
   readonly #windows = new Map<string, ReplayWindow>();
-  readonly #sendersMax: number;
-
-  constructor(sendersMax: number = SENDERS_MAX) {
-    this.#sendersMax = sendersMax;
-  }
-
-  /** Number of remembered senders. */
-  get senders(): number {
-    return this.#windows.size;
-  }
 
   /** Whether a sender's counter is new. True for unknown senders. */
   isFresh(sender: string, counter: number): boolean {
@@ -69,7 +59,7 @@ export class ReplayGuard {
     this.#windows.delete(sender);
     this.#windows.set(sender, window);
     window.record(counter);
-    if (this.#windows.size <= this.#sendersMax) return;
+    if (this.#windows.size <= SENDERS_MAX) return;
     const [oldest] = this.#windows.keys();
     this.#windows.delete(oldest!);
   }

@@ -25,7 +25,7 @@ interface RowsHead {
 }
 
 interface EncodedPayload {
-  readonly payloadType: string;
+  readonly payloadType: RowsType;
   /** The encoded struct. */
   readonly payload: Uint8Array;
 }

@@ -19,14 +19,6 @@ import {
   ThriftType,
 } from "./types.ts";
 
-/** The cost of decoding. Calls with the same object add to it. */
-export interface ThriftWork {
-  /** Bytes read or skipped. */
-  bytesRead: number;
-  /** Fields, rows and elements read or skipped one by one. */
-  valuesMade: number;
-}
-
 const HIGH = 2 ** 32;
 
 export class ThriftReader extends ByteReader<ThriftErrorCode> {
@@ -34,8 +26,6 @@ export class ThriftReader extends ByteReader<ThriftErrorCode> {
   fault: WireError<ThriftErrorCode> | undefined;
   /** Number of rows that were skipped because of a fault. */
   rowsRefused = 0;
-  /** Number of fields, rows and elements so far: the cost of decoding. */
-  valuesMade = 0;
 
   /** The error, or else the fault. */
   get refusal(): WireError<ThriftErrorCode> | undefined {
@@ -140,15 +130,8 @@ export class ThriftReader extends ByteReader<ThriftErrorCode> {
     const bytes = fixedBytes[type]!;
     if (bytes > 0) return this.advance(count * bytes);
     for (let i = 0; i < count && this.error === undefined; i++) {
-      this.valuesMade++;
       this.skip(type, depth);
     }
-  }
-
-  /** Adds the cost of reading to `work`. */
-  tally(work: ThriftWork): void {
-    work.bytesRead += this.offset;
-    work.valuesMade += this.valuesMade;
   }
 
   /** Reads the number of elements of a type. It is an error if the remaining bytes can't hold as many. */
@@ -165,7 +148,6 @@ export class ThriftReader extends ByteReader<ThriftErrorCode> {
   #skipStruct(depth: number): void {
     // After an error, the reader returns 0, which is STOP: the loop ends.
     for (let type = this.u8(); type !== STOP; type = this.u8()) {
-      this.valuesMade++;
       this.i16();
       this.skip(type, depth);
     }
@@ -182,7 +164,6 @@ export class ThriftReader extends ByteReader<ThriftErrorCode> {
     const leastPair = leastBytes[keyType]! + leastBytes[valueType]!;
     if (count * leastPair > this.remaining) return this.fail("truncated", at);
     for (let i = 0; i < count && this.error === undefined; i++) {
-      this.valuesMade++;
       this.skip(keyType, depth);
       this.skip(valueType, depth);
     }

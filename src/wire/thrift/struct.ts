@@ -85,7 +85,6 @@ function readFields<Value>(
   let seen = 0;
   // After an error, the reader returns 0, which is STOP: the loop ends.
   for (let type = reader.u8(); type !== STOP; type = reader.u8()) {
-    reader.valuesMade++;
     const slot = byId[reader.u16()];
     if (slot === undefined) {
       reader.skip(type);

@@ -149,12 +149,11 @@ Deno.test("values go to all targets of the bound port, or to the given destinati
   assert.deepEqual(sent(), ["rejoin"]);
 });
 
-Deno.test("datagrams that waited together are decoded together and delivered in order, without the invalid ones", () => {
-  const { handlers, delivered, reported, codecUsed } = running();
+Deno.test("datagrams that waited together are delivered in order, without the invalid ones", () => {
+  const { handlers, delivered, reported } = running();
   const waiting = [1, 200, 2, control, 3]
     .map((first) => ({ bytes: Uint8Array.of(first), from }));
   handlers().datagrams!(waiting);
-  assert.deepEqual(codecUsed(), ["open 5"]);
   const numbers = (delivered() as { value: Value }[])
     .map(({ value }) => value.number);
   assert.deepEqual(numbers, [1, 2, 3]);
@@ -164,12 +163,11 @@ Deno.test("datagrams that waited together are decoded together and delivered in 
   );
 });
 
-Deno.test("replies to a batch are encrypted together after it, and sent in order", () => {
-  const { handlers, sent, send, codecUsed } = running();
+Deno.test("replies to a batch are sent in order", () => {
+  const { handlers, sent, send } = running();
   const waiting = [echo, 1, echo]
     .map((first) => ({ bytes: Uint8Array.of(first), from }));
   handlers().datagrams!(waiting);
-  assert.deepEqual(codecUsed(), ["open 3", "seal 2"]);
   assert.deepEqual(sent(), ["71 to 10.0.0.2:7", "71 to 10.0.0.2:7"]);
   send({ type: "datagram.send", value: valueOf(2), to: from });
   assert.deepEqual(sent(), ["2 to 10.0.0.2:7"], "at once again");
@@ -274,7 +272,6 @@ function running({ listener }: { listener?: string | undefined } = {
 }) {
   const clock = new VirtualClock({ startMs: 0 });
   const done: string[] = [];
-  const used: string[] = [];
   const reported: unknown[] = [];
   const delivered: unknown[] = [];
   let handlers: UdpHandlers;
@@ -297,17 +294,9 @@ function running({ listener }: { listener?: string | undefined } = {
         first < 200
           ? { ok: true, value: valueOf(first) }
           : { ok: false, error: { code: `bad_${first}`, offset: 0 } },
-      openMany(waiting) {
-        used.push(`open ${waiting.length}`);
-        return waiting.map((bytes) => this.open(bytes));
-      },
       seal({ number }) {
         if (number === unsealable) throw new TypeError("no such value");
         return Uint8Array.of(number);
-      },
-      sealMany(values) {
-        used.push(`seal ${values.length}`);
-        return values.map((value) => this.seal(value));
       },
     },
     listener,
@@ -360,8 +349,6 @@ function running({ listener }: { listener?: string | undefined } = {
     tree,
     handlers: () => handlers,
     send,
-    /** Sizes of the batches that the codec decoded and encoded. */
-    codecUsed: () => used.splice(0).filter((use) => use !== "seal 0"),
     /** Events that the machine received since the last call. */
     reported: () => reported.splice(0),
     /** Events that the listener received since the last call. */

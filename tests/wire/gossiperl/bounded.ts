@@ -1,14 +1,29 @@
 import assert from "node:assert/strict";
-import type { ThriftWork } from "../../../src/wire/thrift/reader.ts";
+import { ByteReader } from "../../../src/wire/reader.ts";
 
-/**
- * Checks that each byte is read at most once in the envelope and once, decoded, in the payload, and that no more values
- * are created than bytes are read.
- */
-export function assertLinear(work: ThriftWork, inputBytes: number): void {
-  const { bytesRead, valuesMade } = work;
-  assert(
-    bytesRead <= 2 * inputBytes && valuesMade <= bytesRead,
-    `${inputBytes} bytes cost ${JSON.stringify(work)}`,
-  );
+/** Calls `decode`, and counts the reads of all its readers, including those that fail. */
+export function readsOf(decode: () => unknown): number {
+  const { prototype } = ByteReader, { has } = prototype;
+  let reads = 0;
+  prototype.has = function (count): boolean {
+    reads++;
+    return has.call(this, count);
+  };
+  try {
+    decode();
+  } finally {
+    prototype.has = has;
+  }
+  return reads;
+}
+
+/** Checks that decoding takes at most one read for each byte of the envelope and of the payload, and a few to notice the end. */
+export function inLinearTime<Value>(
+  { length }: Uint8Array,
+  decode: () => Value,
+): Value {
+  let value: Value;
+  const reads = readsOf(() => value = decode());
+  assert(reads <= 2 * length + 8, `${length} bytes cost ${reads} reads`);
+  return value!;
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { digestCodec } from "../../../src/wire/gossiperl/mod.ts";
 import { cipherOf } from "../vectors.ts";
-import { assertLinear } from "./bounded.ts";
+import { inLinearTime } from "./bounded.ts";
 import { hostile, hostileKey } from "./vectors.ts";
 
 const codec = digestCodec({ cipher: cipherOf(hostileKey) });
@@ -82,20 +82,9 @@ Deno.test("each hostile packet has the expected result, at a cost within its siz
   }
 });
 
-Deno.test("hostile packets decoded together have the same results", () => {
-  const packets = hostile.flatMap(({ packets_hex }) => packets_hex)
-    .map((hex) => Uint8Array.fromHex(hex));
-  assert.deepEqual(
-    codec.openMany(packets),
-    packets.map((packet) => codec.open(packet)),
-  );
-});
-
 function outcomeOf(hex: string): string {
   const packet = Uint8Array.fromHex(hex);
-  const work = { bytesRead: 0, valuesMade: 0 };
-  const opened = codec.open(packet, work);
-  assertLinear(work, packet.length);
+  const opened = inLinearTime(packet, () => codec.open(packet));
   if (!opened.ok) return opened.error.code;
   const { digest, rowsRefused } = opened.value;
   const name = "name" in digest ? ` ${digest.name}` : "";

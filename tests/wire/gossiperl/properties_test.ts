@@ -13,7 +13,7 @@ import { ThriftReader } from "../../../src/wire/thrift/reader.ts";
 import { ThriftWriter } from "../../../src/wire/thrift/writer.ts";
 import { anyField } from "../thrift/arbitraries.ts";
 import { digest, digestOf, digestTypes, mutation } from "./arbitraries.ts";
-import { assertLinear } from "./bounded.ts";
+import { inLinearTime } from "./bounded.ts";
 import { revealed } from "./vectors.ts";
 
 const id = "0a8e8c57-e5c5-4536-841a-0471fe8f5f36";
@@ -102,9 +102,7 @@ Deno.test("a damaged digest is refused, or decoded to one that can be encoded", 
         const bytes = inside
           ? encodeEnvelope({ ...envelope, payload: mutilate(payload) })
           : mutilate(encodeEnvelope({ ...envelope, payload }));
-        const work = { bytesRead: 0, valuesMade: 0 };
-        const decoded = coder.decode(bytes, work);
-        assertLinear(work, bytes.length);
+        const decoded = inLinearTime(bytes, () => coder.decode(bytes));
         if (!decoded.ok) return void refused++;
         accepted++;
         const { id: newId, digest: changed } = decoded.value;
@@ -130,13 +128,9 @@ Deno.test("any bytes are refused or decoded, at a cost within their size", () =>
   const coder = new MessageCoder();
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => {
-      const work = { bytesRead: 0, valuesMade: 0 };
-      coder.decode(bytes, work);
-      assertLinear(work, bytes.length);
+      inLinearTime(bytes, () => coder.decode(bytes));
       for (const type of digestTypes) {
-        const work = { bytesRead: 0, valuesMade: 0 };
-        decodePayload(type, bytes, work);
-        assertLinear(work, bytes.length);
+        inLinearTime(bytes, () => decodePayload(type, bytes));
       }
     }),
     { seed: 5, numRuns: 500 },

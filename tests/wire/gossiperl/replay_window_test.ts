@@ -3,6 +3,7 @@ import fc from "fast-check";
 import {
   ReplayGuard,
   ReplayWindow,
+  SENDERS_MAX,
   WINDOW_COUNTERS,
 } from "../../../src/wire/gossiperl/mod.ts";
 
@@ -47,12 +48,12 @@ Deno.test("a window works up to the largest counter", () => {
 });
 
 Deno.test("with too many senders, the one silent for longest is forgotten", () => {
-  const guard = new ReplayGuard(2);
+  const guard = new ReplayGuard();
   guard.record("a", 0);
   guard.record("b", 0);
+  for (let n = 2; n < SENDERS_MAX; n++) guard.record(`${n}`, 0);
   guard.record("a", 1);
   guard.record("c", 0);
-  assert.equal(guard.senders, 2);
   assert(!guard.isFresh("a", 0));
   assert(guard.isFresh("b", 0));
   assert(!guard.isFresh("c", 0));

@@ -230,36 +230,3 @@ Deno.test("a datagram too large for UDP can't be encoded", () => {
   assert(codec.open(codec.seal(message(49_000))).ok);
   assert.throws(() => codec.seal(message(49_200)), RangeError);
 });
-
-Deno.test("messages encoded together equal those encoded one by one, in order", () => {
-  const codec = digestCodec({ cipher: cipherOf("key") });
-  const messages = Array.from(
-    { length: 50 },
-    (_, i) => ({ type: "digest", id: `id-${i}`, digest: sample }) as const,
-  );
-  const sealed = codec.sealMany(messages);
-  for (const [i, message] of messages.entries()) {
-    const opened = codec.open(sealed[i]!);
-    assert(opened.ok && opened.value.id === message.id);
-    assert.equal(sealed[i]!.length, codec.seal(message).length);
-  }
-  assert.deepEqual(codec.sealMany([]), []);
-});
-
-Deno.test("many waiting datagrams are decoded in order, including invalid ones", () => {
-  const codec = digestCodec({ cipher: cipherOf("key") });
-  const datagrams = Array.from(
-    { length: 900 },
-    (_, i) =>
-      i % 7 === 3
-        ? new Uint8Array(i)
-        : codec.seal({ type: "digest", id: `id-${i}`, digest: sample }),
-  );
-  const opened = codec.openMany(datagrams);
-  assert.equal(opened.length, datagrams.length);
-  for (const [i, result] of opened.entries()) {
-    if (i % 7 === 3) assert(!result.ok);
-    else assert(result.ok && result.value.id === `id-${i}`);
-  }
-  assert.deepEqual(codec.openMany([]), []);
-});

@@ -7,7 +7,7 @@ import {
   FIELDS_MAX,
   type ThriftField,
 } from "../../../src/wire/thrift/fields.ts";
-import { assertLinear } from "../gossiperl/bounded.ts";
+import { inLinearTime } from "../gossiperl/bounded.ts";
 import { anyField } from "./arbitraries.ts";
 
 const i64 = fc.oneof(
@@ -89,9 +89,7 @@ Deno.test("fields of other types are skipped", () => {
 Deno.test("any bytes are refused or decoded, at a cost within their size", () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
-      const work = { bytesRead: 0, valuesMade: 0 };
-      decodeFields(bytes, work);
-      assertLinear(work, bytes.length);
+      inLinearTime(bytes, () => decodeFields(bytes));
     }),
     { seed: 3, numRuns: 1_000 },
   );

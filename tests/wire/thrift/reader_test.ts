@@ -3,16 +3,16 @@ import fc from "fast-check";
 import { ThriftReader } from "../../../src/wire/thrift/reader.ts";
 import { DEPTH_MAX, ThriftType } from "../../../src/wire/thrift/types.ts";
 import { ThriftWriter } from "../../../src/wire/thrift/writer.ts";
+import { inLinearTime, readsOf } from "../gossiperl/bounded.ts";
 import { anyValue } from "./arbitraries.ts";
 
 Deno.test("a value of any type is skipped to its last byte", () => {
   fc.assert(
     fc.property(anyValue, ({ type, bytes }) => {
       const reader = new ThriftReader(new Uint8Array([...bytes, 1, 2, 3]));
-      reader.skip(type);
+      inLinearTime(reader.bytes, () => reader.skip(type));
       assert.equal(reader.refusal, undefined);
       assert.equal(reader.offset, bytes.length);
-      assert(reader.valuesMade <= bytes.length);
     }),
     { seed: 1, numRuns: 500 },
   );
@@ -42,9 +42,8 @@ Deno.test("a count that exceeds the remaining bytes is refused before anything i
   ];
   for (const [type, bytes] of claims) {
     const reader = new ThriftReader(new Uint8Array(bytes));
-    reader.skip(type);
+    assert(readsOf(() => reader.skip(type)) <= 3, "only the header is read");
     assert.equal(reader.error?.code, "truncated");
-    assert.equal(reader.valuesMade, 0);
   }
 });
 
