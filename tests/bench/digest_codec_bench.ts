@@ -68,7 +68,7 @@ function plainRows(): readonly Row[] {
     head,
     envelopeBytesMax(remoteAckBytesMax),
   );
-  const fit = rowsThatFit(members, room);
+  const fit = rowsThatFit(members, (row) => row, room);
   const list = encodeRows(members.slice(0, fit));
   const ackFromRows = () => {
     const ack = encodeRowsDigest("digestAck", {

@@ -7,7 +7,6 @@
  * @module
  */
 import type { DigestMember } from "../../wire/gossiperl/digests.ts";
-import type { Family } from "../../wire/addresses.ts";
 import type { MemberKind, MemberRecord } from "./member.ts";
 import type { MemberTable } from "./member_table.ts";
 
@@ -65,17 +64,6 @@ export class AckRows {
     const isLong = rows.length >= longListRows;
     return changes !== this.#table.changes && (!isLong || ageMs >= longListMs);
   }
-}
-
-/** Our own row, the first of every ack. The receiver fills in our address. */
-export function ownRow(
-  name: string,
-  port: number,
-  family: Family,
-  heartbeat: number,
-): DigestMember {
-  const ip = family === "ipv4" ? "0.0.0.0" : "::";
-  return { name, ip, port, heartbeat };
 }
 
 /**

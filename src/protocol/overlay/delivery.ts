@@ -1,5 +1,5 @@
 /**
- * Decides who receives an envelope with a user's event, and who gets an acknowledgement.
+ * Who receives a user's event.
  *
  *     from                      local clients   this process   other nodes
  *     a client                  all others      yes            multicast: the group, once; unicast: each node
@@ -7,21 +7,8 @@
  *     the group                 all             yes            none: the group has delivered it
  *     a unicast node            all             yes            all others; gossiperl's daemons only if they lack it
  *
- * Envelopes seen before are not forwarded. They are acknowledged, or their senders would repeat them for ever, but to
- * the group at most once a second.
- *
  * @module
  */
-import type { Sighting } from "./seen.ts";
-import type { Subscribers } from "./subscriptions.ts";
-
-export type EnvelopeSource =
-  /** A client on this host, or a node of a unicast overlay. Without `name`, no member has the sender's endpoint. */
-  | { readonly from: "member"; readonly name?: string | undefined }
-  /** The multicast group. */
-  | { readonly from: "group" }
-  /** This process: its own code, or its REST API. */
-  | { readonly from: "us" };
 
 /** Where an event comes from. */
 export interface Source {
@@ -37,8 +24,6 @@ export interface Source {
 
 /** What to do with an envelope. */
 export interface DeliveryPlan {
-  /** Where to send the `digestForwardedAck`. */
-  readonly ackTo?: "sender" | "group" | undefined;
   /** Clients that receive it, repeatedly until they acknowledge it. */
   readonly toClients: readonly string[];
   /** Whether subscribers in this process receive it. */
@@ -56,31 +41,6 @@ export interface DeliveryPlan {
     | undefined;
   /** Whether a lack of recipients needs no report now: the event is kept for them, or its loss has been reported. */
   readonly isAccounted?: boolean | undefined;
-}
-
-const nothing: DeliveryPlan = { toClients: [], isForUs: false, toNodes: [] };
-
-const ackTo = { member: "sender", group: "group", us: undefined } as const;
-
-/** Plans the delivery of one copy of an envelope. */
-export function planDelivery(
-  source: EnvelopeSource,
-  sighting: Sighting,
-  { local, isHere, remote }: Subscribers,
-): DeliveryPlan {
-  // Without an acknowledgement, the sender repeats it. Then there may be room.
-  if (sighting === "refused") return nothing;
-  const answer = { ackTo: ackTo[source.from] };
-  if (sighting === "seen") return { ...nothing, ...answer };
-  const sender = source.from === "member" ? source.name : undefined;
-  const others = (names: readonly string[]) =>
-    names.filter((name) => name !== sender);
-  return {
-    ackTo: answer.ackTo,
-    toClients: others(local),
-    isForUs: isHere,
-    toNodes: source.from === "group" ? [] : others(remote),
-  };
 }
 
 /** The names of all other members that receive the event. */

@@ -8,31 +8,21 @@
  * @module
  */
 
-/** Maximum work per sender. */
-export interface SenderLimits {
-  /** Datagrams opened per second. A busy publisher stays below this. */
-  readonly datagramsMax: number;
-  /** Copies of known envelopes acknowledged per second. */
-  readonly copiesMax: number;
-  /**
-   * Member and subscription lists merged per second. A real gossiperl node repeats its lists for each digest it
-   * receives.
-   */
-  readonly listsMax: number;
-  /** Number of senders counted separately. All others share one account. */
-  readonly sendersMax: number;
-}
-
-/** The limits for overlays. */
-export const senderLimits: SenderLimits = {
-  datagramsMax: 8_192,
-  copiesMax: 256,
-  listsMax: 8,
-  sendersMax: 4_096,
-};
-
 /** Work that has a limit. */
 export type LimitedKind = "datagrams" | "copies" | "lists";
+
+/** Maximum work per sender and second. */
+export const senderLimits: Readonly<Record<LimitedKind, number>> = {
+  /** Datagrams opened. A busy publisher stays below this. */
+  datagrams: 8_192,
+  /** Copies of known envelopes acknowledged. */
+  copies: 256,
+  /** Member and subscription lists merged. A real gossiperl node repeats its lists for each digest it receives. */
+  lists: 8,
+};
+
+/** Number of senders counted separately. All others share one account. */
+export const sendersMax = 4_096;
 
 /** A sender that exceeded a limit within the last minute. */
 export interface RateLimitReport {
@@ -58,13 +48,8 @@ const reportedEveryMs = 60_000;
 
 /** Changes in place, since every datagram uses it. */
 export class RateLimits {
-  readonly #limits: SenderLimits;
   readonly #accounts = new Map<string, Account>();
   #reportedAtMs: number | undefined;
-
-  constructor(limits: SenderLimits = senderLimits) {
-    this.#limits = limits;
-  }
 
   /** Number of accounts. */
   get size(): number {
@@ -81,7 +66,7 @@ export class RateLimits {
   /** Counts one unit of work. Returns false if the sender has exceeded its limit: then drop the message. */
   allows(sender: string, kind: LimitedKind, nowMs: number): boolean {
     const account = this.#account(sender, Math.floor(nowMs / 1_000));
-    if (account.spent[kind] >= this.#most(kind)) {
+    if (account.spent[kind] >= senderLimits[kind]) {
       account.shed[kind]++;
       return false;
     }
@@ -109,16 +94,9 @@ export class RateLimits {
     return reports;
   }
 
-  #most(kind: LimitedKind): number {
-    const { datagramsMax, copiesMax, listsMax } = this.#limits;
-    return { datagrams: datagramsMax, copies: copiesMax, lists: listsMax }[
-      kind
-    ];
-  }
-
   #account(sender: string, second: number): Account {
     const isNew = !this.#accounts.has(sender);
-    const isFull = this.#accounts.size >= this.#limits.sendersMax;
+    const isFull = this.#accounts.size >= sendersMax;
     const name = isNew && isFull ? otherSenders : sender;
     let account = this.#accounts.get(name);
     if (!account) {

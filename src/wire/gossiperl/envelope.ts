@@ -8,7 +8,7 @@ import { latin1Text } from "../text.ts";
 import { accept, refuse, type Result } from "../result.ts";
 import { ThriftReader } from "../thrift/reader.ts";
 import { type Kind, struct } from "../thrift/struct.ts";
-import { STOP, type ThriftErrorCode, ThriftType } from "../thrift/types.ts";
+import { type ThriftErrorCode, ThriftType } from "../thrift/types.ts";
 import { ThriftWriter } from "../thrift/writer.ts";
 import { id, name } from "./kinds.ts";
 import type { GossiperlErrorCode } from "./limits.ts";
@@ -25,21 +25,15 @@ export interface Envelope {
   readonly bytes: Uint8Array;
 }
 
-/** The base64 text, as a view of the input. */
-const base64: Kind<Uint8Array> = {
+/** Base64 text, which is checked after the rest of the envelope. */
+const base64: Kind<string> = {
   type: ThriftType.STRING,
-  blank: new Uint8Array(0),
-  read: (reader) => reader.view(reader.size()),
-  write: (writer, value) => writer.binary(value),
+  blank: "",
+  read: (reader) => latin1Text(reader.view(reader.size())),
+  write: (writer, value) => void writer.string(value),
 };
 
-interface Fields {
-  readonly payloadType: string;
-  readonly text: Uint8Array;
-  readonly id: string;
-}
-
-const codec = struct<Fields>({}, {
+const codec = struct<Record<"payloadType" | "text" | "id", string>>({}, {
   payloadType: [1, name],
   text: [2, base64],
   id: [3, id],
@@ -64,7 +58,7 @@ export function decodeEnvelope(
     const { code } = refusal;
     return refuse(damage.has(code) ? "wrong_key" : code, refusal.offset);
   }
-  const payload = decodeBase64(latin1Text(text));
+  const payload = decodeBase64(text);
   if (!payload) return refuse("bad_base64", 0);
   const bytes = reader.bytes.subarray(0, offset);
   return accept({ id, payloadType, payload, bytes });
@@ -84,13 +78,7 @@ export function encodeEnvelope(envelope: Omit<Envelope, "bytes">): Uint8Array {
 /** Writes an envelope; see {@linkcode encodeEnvelope}. */
 export function writeEnvelope(
   writer: ThriftWriter,
-  { payloadType, payload, id: envelopeId }: Omit<Envelope, "bytes">,
+  { payloadType, payload, id }: Omit<Envelope, "bytes">,
 ): void {
-  writer.field(name.type, 1);
-  name.write(writer, payloadType);
-  writer.field(ThriftType.STRING, 2);
-  writer.string(base64Of(payload));
-  writer.field(id.type, 3);
-  id.write(writer, envelopeId);
-  writer.u8(STOP);
+  codec.write(writer, { payloadType, text: base64Of(payload), id });
 }

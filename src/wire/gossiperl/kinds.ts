@@ -9,7 +9,6 @@ import { Secret } from "../secret.ts";
 import { isPrintable } from "../text.ts";
 import type { Kind, StructCodec } from "../thrift/struct.ts";
 import { ThriftType } from "../thrift/types.ts";
-import type { ThriftWriter } from "../thrift/writer.ts";
 import { isAddress } from "../address_syntax.ts";
 import {
   ADDRESS_BYTES_MAX,
@@ -168,16 +167,12 @@ function printable(bytesMin: number, bytesMax: number): Kind<string> {
     blank: "",
     read: (reader) => reader.printable(bytesMin, bytesMax),
     write(writer, value) {
-      const bytes = writeText(writer, value);
+      if (!isPrintable(value)) throw unfit("a printable text", value);
+      const bytes = writer.string(value);
       if (bytes >= bytesMin && bytes <= bytesMax) return;
       throw unfit(`${bytesMin} to ${bytesMax} bytes of text`, value);
     },
   };
-}
-
-function writeText(writer: ThriftWriter, value: string): number {
-  if (!isPrintable(value)) throw unfit("a printable text", value);
-  return writer.string(value);
 }
 
 export function isPort(port: number): boolean {

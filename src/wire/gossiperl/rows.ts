@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { Buffer } from "node:buffer";
 import { concat } from "../bytes.ts";
 import type { StructCodec } from "../thrift/struct.ts";
 import { STOP, ThriftType } from "../thrift/types.ts";
@@ -29,9 +30,6 @@ interface EncodedPayload {
   /** The encoded struct. */
   readonly payload: Uint8Array;
 }
-
-const utf8 = new TextEncoder();
-const ASCII = /^[\x20-\x7e]*$/;
 
 /**
  * Encodes a row of a `digestAck`.
@@ -97,7 +95,7 @@ export function roomForRows(
   envelopeBytesMax: number,
 ): number {
   return payloadBytesMax(payloadType.length, envelopeBytesMax) -
-    emptyRowsPayloadBytes(utf8Bytes(name), utf8Bytes(replyId));
+    emptyRowsPayloadBytes(Buffer.byteLength(name), Buffer.byteLength(replyId));
 }
 
 /**
@@ -105,22 +103,19 @@ export function roomForRows(
  *
  * Stops at the first row that doesn't fit, so that the next round can start with it.
  */
-export function rowsThatFit(
-  rows: readonly Uint8Array[],
+export function rowsThatFit<Row>(
+  rows: readonly Row[],
+  encoded: (row: Row) => Uint8Array,
   roomBytes: number,
   start: number = 0,
 ): number {
   const most = Math.min(rows.length, ROWS_MAX);
   let left = roomBytes;
   for (let fit = 0; fit < most; fit++) {
-    left -= rows[(start + fit) % rows.length]!.length;
+    left -= encoded(rows[(start + fit) % rows.length]!).length;
     if (left < 0) return fit;
   }
   return most;
-}
-
-function utf8Bytes(text: string): number {
-  return ASCII.test(text) ? text.length : utf8.encode(text).length;
 }
 
 function encodeRow<Row>(codec: StructCodec<Row>, row: Row): Uint8Array {

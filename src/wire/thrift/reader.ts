@@ -57,28 +57,12 @@ export class ThriftReader extends ByteReader<ThriftErrorCode> {
 
   /** Reads a printable text of `bytesMin` to `bytesMax` bytes. Anything else is a fault. */
   printable(bytesMin: number, bytesMax: number): string {
-    const size = this.size();
-    const at = this.offset;
-    this.advance(size);
-    if (this.error !== undefined) return "";
-    const text = size >= bytesMin && size <= bytesMax
-      ? printableText(this.bytes, at, at + size)
-      : undefined;
-    if (text === undefined) this.addFault("bad_text", at);
-    return text ?? "";
+    return this.#text(printableText, bytesMin, bytesMax);
   }
 
   /** Reads a UTF-8 text of at most `bytesMax` bytes. Anything else is a fault. */
   utf8(bytesMax: number): string {
-    const size = this.size();
-    const at = this.offset;
-    this.advance(size);
-    if (this.error !== undefined) return "";
-    const text = size <= bytesMax
-      ? utf8Text(this.bytes, at, at + size)
-      : undefined;
-    if (text === undefined) this.addFault("bad_text", at);
-    return text ?? "";
+    return this.#text(utf8Text, 0, bytesMax);
   }
 
   /**
@@ -87,8 +71,7 @@ export class ThriftReader extends ByteReader<ThriftErrorCode> {
    */
   list(type: number): number {
     const at = this.offset;
-    const actual = this.u8();
-    const count = this.#count(actual);
+    const { type: actual, count } = this.anyList();
     // Some libraries write no element type for empty lists.
     if (count === 0 || actual === type) return count;
     this.addFault("wrong_type", at);
@@ -116,8 +99,7 @@ export class ThriftReader extends ByteReader<ThriftErrorCode> {
         return this.#skipMap(depth + 1);
       case ThriftType.SET:
       case ThriftType.LIST: {
-        const elementType = this.u8();
-        const count = this.#count(elementType);
+        const { type: elementType, count } = this.anyList();
         return this.skipElements(elementType, count, depth + 1);
       }
       default:
@@ -132,6 +114,18 @@ export class ThriftReader extends ByteReader<ThriftErrorCode> {
     for (let i = 0; i < count && this.error === undefined; i++) {
       this.skip(type, depth);
     }
+  }
+
+  #text(decode: typeof utf8Text, bytesMin: number, bytesMax: number): string {
+    const size = this.size();
+    const at = this.offset;
+    this.advance(size);
+    if (this.error !== undefined) return "";
+    const text = size >= bytesMin && size <= bytesMax
+      ? decode(this.bytes, at, at + size)
+      : undefined;
+    if (text === undefined) this.addFault("bad_text", at);
+    return text ?? "";
   }
 
   /** Reads the number of elements of a type. It is an error if the remaining bytes can't hold as many. */

@@ -22,48 +22,39 @@ export type ScalarName =
 /** The JavaScript value of a Thrift field that isn't a list. */
 export type ScalarValue = boolean | number | bigint | string | Uint8Array;
 
-/** A decoded value with its type: strings that aren't UTF-8 become binary. */
-interface ScalarRead {
-  readonly type: ScalarName;
-  readonly value: ScalarValue;
-}
-
 /** A scalar type: its values and their encoding. */
-export interface Scalar {
-  readonly name: ScalarName;
+export interface Scalar<Value extends ScalarValue = ScalarValue> {
   /** Its type byte on the wire. */
   readonly type: number;
   /** Describes a valid value, for error messages. */
   readonly expected: string;
   fits(value: unknown): boolean;
-  read(reader: ThriftReader): ScalarRead;
+  read(reader: ThriftReader): Value;
   /** Writes a value for which `fits` is true. */
-  write(writer: ThriftWriter, value: ScalarValue): void;
+  write(writer: ThriftWriter, value: Value): void;
 }
 
 export const scalars: Readonly<Record<ScalarName, Scalar>> = {
-  bool: scalar<boolean>({
-    name: "bool",
+  bool: {
     type: ThriftType.BOOL,
     expected: "true or false",
     fits: (value) => typeof value === "boolean",
     read: (reader) => reader.u8() !== 0,
     write: (writer, value) => writer.u8(value ? 1 : 0),
-  }),
-  byte: integer("byte", ThriftType.BYTE, 8, {
+  } satisfies Scalar<boolean>,
+  byte: integer(ThriftType.BYTE, 8, {
     read: (reader) => reader.u8() << 24 >> 24,
     write: (writer, value) => writer.u8(value),
   }),
-  i16: integer("i16", ThriftType.I16, 16, {
+  i16: integer(ThriftType.I16, 16, {
     read: (reader) => reader.i16(),
     write: (writer, value) => writer.u16(value),
   }),
-  i32: integer("i32", ThriftType.I32, 32, {
+  i32: integer(ThriftType.I32, 32, {
     read: (reader) => reader.i32(),
     write: (writer, value) => writer.u32(value),
   }),
-  i64: scalar<number | bigint>({
-    name: "i64",
+  i64: {
     type: ThriftType.I64,
     expected: "a safe integer, or a bigint of 64 bits",
     fits: (value) =>
@@ -74,90 +65,56 @@ export const scalars: Readonly<Record<ScalarName, Scalar>> = {
       return Number.isSafeInteger(Number(value)) ? Number(value) : value;
     },
     write: (writer, value) => writer.u64(BigInt(value)),
-  }),
-  double: scalar<number>({
-    name: "double",
+  } satisfies Scalar<number | bigint>,
+  double: {
     type: ThriftType.DOUBLE,
     expected: "a number",
     fits: (value) => typeof value === "number",
     read: (reader) => reader.f64(),
     write: (writer, value) => writer.f64(value),
-  }),
+  } satisfies Scalar<number>,
   string: {
-    name: "string",
     type: ThriftType.STRING,
     expected: "a text without lone surrogates",
     fits: (value) => typeof value === "string" && value.isWellFormed(),
     read: readString,
     write: (writer, value) => void writer.string(value as string),
   },
-  binary: scalar<Uint8Array>({
-    name: "binary",
+  binary: {
     type: ThriftType.STRING,
     expected: "a Uint8Array",
     fits: (value) => value instanceof Uint8Array,
     read: (reader) => reader.copy(reader.size()),
     write: (writer, value) => writer.binary(value),
-  }),
+  } satisfies Scalar<Uint8Array>,
 };
 
-const byType = new Map<number, Scalar>(
-  // Strings and binaries have the same type byte; the content decides.
-  Object.values(scalars).filter(({ name }) => name !== "binary")
-    .map((scalar) => [scalar.type, scalar]),
+/** By type byte, which strings and binaries share. */
+export const scalarNames: ReadonlyMap<number, ScalarName> = new Map(
+  Object.entries(scalars).filter(([name]) => name !== "binary")
+    .map(([name, { type }]) => [type, name as ScalarName]),
 );
 
-/** The scalar type of a type byte; undefined for other types. */
-export function scalarOf(type: number): Scalar | undefined {
-  return byType.get(type);
-}
-
-function readString(reader: ThriftReader): ScalarRead {
+/** Returns bytes unless the string is UTF-8. */
+function readString(reader: ThriftReader): string | Uint8Array {
   const size = reader.size(), at = reader.offset;
   reader.advance(size);
   const { bytes, offset } = reader;
-  const text = utf8Text(bytes, at, offset);
-  return text === undefined
-    ? { type: "binary", value: bytes.slice(at, offset) }
-    : { type: "string", value: text };
-}
-
-interface ScalarSpec<Value extends ScalarValue> {
-  readonly name: ScalarName;
-  readonly type: number;
-  readonly expected: string;
-  readonly fits: (value: unknown) => boolean;
-  readonly read: (reader: ThriftReader) => Value;
-  readonly write: (writer: ThriftWriter, value: Value) => void;
-}
-
-function scalar<Value extends ScalarValue>(
-  { name, type, expected, fits, read, write }: ScalarSpec<Value>,
-): Scalar {
-  return {
-    name,
-    type,
-    expected,
-    fits,
-    read: (reader) => ({ type: name, value: read(reader) }),
-    write: (writer, value) => write(writer, value as Value),
-  };
+  return utf8Text(bytes, at, offset) ?? bytes.slice(at, offset);
 }
 
 function integer(
-  name: ScalarName,
   type: number,
   bits: number,
-  travel: Pick<ScalarSpec<number>, "read" | "write">,
-): Scalar {
+  coding: Pick<Scalar<number>, "read" | "write">,
+): Scalar<number> {
   const least = -(2 ** (bits - 1));
-  return scalar<number>({
-    name,
+  return {
     type,
     expected: `an integer from ${least} to ${-least - 1}`,
     fits: (value) =>
       Number.isInteger(value) && least <= Number(value) &&
       Number(value) < -least,
-    ...travel,
-  });
+    ...coding,
+  };
 }

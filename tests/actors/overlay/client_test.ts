@@ -113,11 +113,9 @@ Deno.test("client: doesn't acknowledge an event without a subscription, and unsu
   ]);
 });
 
-Deno.test("client: answers digests of its node and of nobody else", () => {
+Deno.test("client: takes envelopes from its node and from nobody else", () => {
   const { send } = started();
-  const digest = { type: "digest", name: "n", id: "q" };
-  assert.deepEqual(send(fromNode(digest)), [`sends digestAck ${toNode}`]);
-  assert.deepEqual(send(received(digest, node, 9)), []);
+  assert.deepEqual(send(received(own(), node, 9)), []);
   assert.deepEqual(send(received(own(), "10.0.0.2", 6667)), []);
 });
 

@@ -1,9 +1,5 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import {
-  type EnvelopeSource,
-  planDelivery,
-} from "../../../src/protocol/overlay/delivery.ts";
 import { Answers } from "../../../src/protocol/overlay/answers.ts";
 import { OverlayState } from "../../../src/protocol/overlay/state.ts";
 import { Reactions } from "../../../src/protocol/overlay/reactions.ts";
@@ -12,40 +8,11 @@ import { multicast } from "../../actors/overlay/overlay_actor.ts";
 import { Redelivery } from "../../../src/protocol/overlay/redelivery.ts";
 import { Seen, seenHeldMs } from "../../../src/protocol/overlay/seen.ts";
 
-const subscribers = { local: ["c1", "c2"], isHere: true, remote: ["n1", "n2"] };
 const bytes = new Uint8Array(100);
 
 function pending(id: string, payloadType = "t") {
   return { id, payloadType, bytes };
 }
-
-Deno.test("an envelope goes to everyone except its sender, and never back to the group", () => {
-  const trials: [
-    EnvelopeSource,
-    clients: string,
-    nodes: string,
-    ack?: string,
-  ][] = [
-    [{ from: "member", name: "c1" }, "c2", "n1,n2", "sender"],
-    [{ from: "member", name: "n1" }, "c1,c2", "n2", "sender"],
-    [{ from: "member" }, "c1,c2", "n1,n2", "sender"],
-    [{ from: "group" }, "c1,c2", "", "group"],
-    [{ from: "us" }, "c1,c2", "n1,n2"],
-  ];
-  for (const [source, clients, nodes, ack] of trials) {
-    const plan = planDelivery(source, "new", subscribers);
-    assert.equal(plan.toClients.join(), clients);
-    assert.equal(plan.toNodes.join(), nodes);
-    assert.equal(plan.ackTo, ack);
-    assert(plan.isForUs);
-    const again = planDelivery(source, "seen", subscribers);
-    assert.equal(again.ackTo, ack, "every copy is acknowledged");
-    assert.deepEqual([...again.toClients, ...again.toNodes], []);
-    assert.equal(again.isForUs, false);
-    const refused = planDelivery(source, "refused", subscribers);
-    assert.equal(refused.ackTo, undefined);
-  }
-});
 
 Deno.test("a copy renews the memory of its envelope", () => {
   const it = new Seen(4);

@@ -6,7 +6,6 @@
  */
 import { AckRows, secondsOf } from "../../../src/protocol/overlay/ack_rows.ts";
 import { GroupAcks } from "../../../src/protocol/overlay/acks.ts";
-import { planDelivery } from "../../../src/protocol/overlay/delivery.ts";
 import { GroupSubscriptions } from "../../../src/protocol/overlay/group_subscriptions.ts";
 import { Redelivery } from "../../../src/protocol/overlay/redelivery.ts";
 import { MemberRegistry } from "../../../src/protocol/overlay/member_registry.ts";
@@ -226,22 +225,24 @@ export class OurNode implements GroupNode {
 
   #deliver(
     id: string,
-    source: Parameters<typeof planDelivery>[0],
+    source: { from: "member" | "group" | "us"; name?: string },
     nowMs: number,
   ): void {
     const sighting = this.#seen.note(id, nowMs);
-    const subscribers = this.subscriptions.subscribersOf("news");
-    const plan = planDelivery(source, sighting, subscribers);
-    for (const _ of plan.toClients) this.delivered.push(id);
-    if (plan.ackTo === "group") {
+    const { local, remote } = this.subscriptions.subscribersOf("news");
+    const others = (names: readonly string[]) =>
+      names.filter((name) => sighting === "new" && name !== source.name);
+    const toNodes = source.from === "group" ? [] : others(remote);
+    for (const _ of others(local)) this.delivered.push(id);
+    if (source.from === "group") {
       const ack = { name: this.name, replyId: id, secret };
       this.group.send({ type: "digestForwardedAck", ...ack }, this);
     }
-    if (plan.toNodes.length === 0) return;
+    if (toNodes.length === 0) return;
     this.group.send({ type: "news", id }, this);
     this.redelivery.await(
       { id, payloadType: "news", bytes },
-      plan.toNodes,
+      toNodes,
       nowMs,
     );
   }

@@ -4,39 +4,31 @@ import { gossipTargets } from "../../../src/protocol/overlay/seeds.ts";
 import {
   OncePerSecond,
   RateLimits,
+  senderLimits,
+  sendersMax,
 } from "../../../src/protocol/overlay/rate_limits.ts";
 import type { Stage } from "../../../src/protocol/overlay/thresholds.ts";
 
 Deno.test("a sender beyond its limit loses messages and is reported once a minute", () => {
-  const it = new RateLimits({
-    datagramsMax: 100,
-    copiesMax: 10,
-    listsMax: 1,
-    sendersMax: 3,
-  });
+  const it = new RateLimits();
   let afforded = 0;
-  for (let nowMs = 0; nowMs < 60_000; nowMs += 10) {
+  for (let nowMs = 0; nowMs < 60_000; nowMs += 2) {
     if (it.allows("loud", "copies", nowMs)) afforded++;
     it.allows("calm", "datagrams", nowMs);
-    if (nowMs < 59_990) assert.deepEqual(it.take(nowMs), []);
+    if (nowMs < 59_998) assert.deepEqual(it.take(nowMs), []);
   }
-  assert.equal(afforded, 600);
-  const shed = { datagrams: 0, copies: 5_400, lists: 0 };
+  assert.equal(afforded, 60 * senderLimits.copies);
+  const shed = { datagrams: 0, copies: 30_000 - afforded, lists: 0 };
   assert.deepEqual(it.take(60_000), [{ sender: "loud", shed }]);
   assert.deepEqual(it.take(120_000), []);
 });
 
 Deno.test("made-up senders share one account", () => {
-  const it = new RateLimits({
-    datagramsMax: 5,
-    copiesMax: 1,
-    listsMax: 1,
-    sendersMax: 3,
-  });
-  const afforded = Array.from({ length: 1_000 }, (_, i) => i)
+  const it = new RateLimits();
+  const afforded = Array.from({ length: 20_000 }, (_, i) => i)
     .filter((i) => it.allows(`s${i}`, "datagrams", 0));
-  assert.equal(afforded.length, 3 + 5);
-  assert(it.size <= 4);
+  assert.equal(afforded.length, sendersMax + senderLimits.datagrams);
+  assert(it.size <= sendersMax + 1);
 });
 
 Deno.test("an id is allowed once a second, then forgotten", () => {

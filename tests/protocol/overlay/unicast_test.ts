@@ -4,11 +4,8 @@ import {
   secondsOf,
   takeRows,
 } from "../../../src/protocol/overlay/ack_rows.ts";
-import { planDelivery } from "../../../src/protocol/overlay/delivery.ts";
-import { Redelivery } from "../../../src/protocol/overlay/redelivery.ts";
 import { MemberRegistry } from "../../../src/protocol/overlay/member_registry.ts";
 import { gossipTargets } from "../../../src/protocol/overlay/seeds.ts";
-import { Seen } from "../../../src/protocol/overlay/seen.ts";
 import { thresholdsOf } from "../../../src/protocol/overlay/thresholds.ts";
 import { Secret } from "../../../src/wire/secret.ts";
 import { stageOf } from "./stages.ts";
@@ -149,46 +146,4 @@ Deno.test("two halves that dropped each other find each other again", () => {
   assert.deepEqual(sizes(nodes), [4]);
   run(60);
   assert.deepEqual(sizes(nodes), [9]);
-});
-
-Deno.test("an envelope reaches three subscribing nodes once and goes no further", () => {
-  const names = ["a", "b", "c"];
-  const nodes = names.map((name) => ({
-    name,
-    seen: new Seen(),
-    redelivery: new Redelivery({ everyMs: 5_000, attemptsMax: 0, ageMsMax: 0 }),
-    delivered: 0,
-  }));
-  const bytes = new Uint8Array(1);
-  let sent = 0;
-  const arrive = (to: string, from: string | undefined) => {
-    const node = nodes.find(({ name }) => name === to)!;
-    const sighting = node.seen.note("e", 0);
-    const remote = names.filter((name) => name !== to);
-    const source = from === undefined
-      ? { from: "us" } as const
-      : { from: "member", name: from } as const;
-    const plan = planDelivery(source, sighting, {
-      local: [],
-      isHere: true,
-      remote,
-    });
-    if (plan.isForUs) node.delivered++;
-    if (from) node.redelivery.settle("e", from);
-    const pending = { id: "e", payloadType: "t", bytes };
-    node.redelivery.await(pending, plan.toNodes, 0);
-    for (const next of plan.toNodes) {
-      sent++;
-      arrive(next, to);
-    }
-    if (plan.ackTo && from) {
-      nodes.find(({ name }) => name === from)!.redelivery.settle("e", to);
-    }
-  };
-  arrive("a", undefined);
-  assert(sent <= 4, `${sent} packets`);
-  for (const node of nodes) {
-    assert.equal(node.delivered, 1);
-    assert.equal(node.redelivery.size, 0);
-  }
 });

@@ -88,7 +88,7 @@ Deno.test("the computed number of rows fits into the budget, and one more doesn'
           head,
           codec.envelopeBytesMax(budget),
         );
-        const fit = rowsThatFit(rows, room, start);
+        const fit = rowsThatFit(members, encodeMember, room, start);
         const sized = (count: number) => {
           const around = [...rows, ...rows].slice(start, start + count);
           const message = ackOf(head, around);
@@ -113,17 +113,18 @@ Deno.test("a local ack has room for eleven members with short names, a remote on
   const [codec] = codecs;
   const fit = (budget: number) =>
     rowsThatFit(
-      members.map(encodeMember),
+      members,
+      encodeMember,
       roomForRows("digestAck", head, codec!.envelopeBytesMax(budget)),
     );
   assert.deepEqual([fit(1_024), fit(1_400)], [11, 17]);
 });
 
 Deno.test("without room no row fits, and with enough room each row counts once", () => {
-  const row = encodeMember({ name: "m", ip: "::", port: 1, heartbeat: 0 });
-  assert.equal(rowsThatFit([row], -1), 0);
-  assert.equal(rowsThatFit([], 1_000), 0);
-  assert.equal(rowsThatFit([row, row, row], 1_000_000, 2), 3);
+  const row = { name: "m", ip: "::", port: 1, heartbeat: 0 };
+  assert.equal(rowsThatFit([row], encodeMember, -1), 0);
+  assert.equal(rowsThatFit([], encodeMember, 1_000), 0);
+  assert.equal(rowsThatFit([row, row, row], encodeMember, 1_000_000, 2), 3);
 });
 
 function ackOf(
