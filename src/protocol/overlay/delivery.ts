@@ -43,10 +43,18 @@ export interface DeliveryPlan {
   readonly isAccounted?: boolean | undefined;
 }
 
+/** Plans without envelopes. */
+export const forUs: DeliveryPlan = {
+  toClients: [],
+  toNodes: [],
+  isForUs: true,
+};
+export const forNobody: DeliveryPlan = { ...forUs, isForUs: false };
+
 /** The names of all other members that receive the event. */
 export function recipientsOf(plan: DeliveryPlan): readonly string[] {
   const { clients = [], nodes = [] } = plan.streamed ?? {};
-  return [...plan.toClients, ...clients, ...plan.toNodes, ...nodes];
+  return plan.toClients.concat(clients, plan.toNodes, nodes);
 }
 
 export function reachesAnyone(plan: DeliveryPlan): boolean {

@@ -4,8 +4,8 @@
  *
  * @module
  */
-import { Buffer } from "node:buffer";
 import { concat } from "../bytes.ts";
+import { utf8Of } from "../pool.ts";
 import type { StructCodec } from "../thrift/struct.ts";
 import { STOP, ThriftType } from "../thrift/types.ts";
 import { ThriftWriter } from "../thrift/writer.ts";
@@ -95,7 +95,7 @@ export function roomForRows(
   envelopeBytesMax: number,
 ): number {
   return payloadBytesMax(payloadType.length, envelopeBytesMax) -
-    emptyRowsPayloadBytes(Buffer.byteLength(name), Buffer.byteLength(replyId));
+    emptyRowsPayloadBytes(utf8Bytes(name), utf8Bytes(replyId));
 }
 
 /**
@@ -116,6 +116,10 @@ export function rowsThatFit<Row>(
     if (left < 0) return fit;
   }
   return most;
+}
+
+function utf8Bytes(text: string): number {
+  return /^[ -~]*$/.test(text) ? text.length : utf8Of(text).length;
 }
 
 function encodeRow<Row>(codec: StructCodec<Row>, row: Row): Uint8Array {
