@@ -85,16 +85,20 @@ void (async () => {
   }
 })();
 const send = await bare((bytes) => {
-  if (bytes[0]) JSON.parse(bytes.toString());
-  arrived();
+  if (!bytes[0]) return arrived();
+  for (const line of bytes.toString().split("\n")) {
+    JSON.parse(line);
+    arrived();
+  }
 });
 // The members meet, and learn of the subscriptions.
 await setTimeout(2_500);
 
-function delivered(publish: () => unknown): Side {
+function delivered(publish: () => unknown, events: number = 1): Side {
   return () =>
     new Promise<void>((done) => {
-      arrived = done;
+      let left = events;
+      arrived = () => void (--left === 0 && done());
       publish();
     });
 }
@@ -112,6 +116,19 @@ for (const [title, data, count] of loads) {
     "through the bridge": delivered(() => town.via(client).publish(event)),
   });
 }
+const burst = records(5e5).map((data) => ({ type: "json", ...data }));
+const bursting = (member: Parameters<typeof town.via>[0]): Side =>
+  delivered(() => {
+    const bus = town.via(member);
+    for (const event of burst) bus.publish(event);
+  }, burst.length);
+await paired("overlay, a burst of 5,000", 2, {
+  "encrypted UDP": delivered(() => {
+    send(Buffer.from(burst.map((event) => JSON.stringify(event)).join("\n")));
+  }, burst.length),
+  node: bursting(publisher),
+  "through the bridge": bursting(client),
+});
 for (const [length, count] of [[2e3, 100], [2e5, 4]] as const) {
   const value = bytesOf(length);
   await paired(`overlay, ${length / 1e3} kB of bytes`, count, {
