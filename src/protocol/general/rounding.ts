@@ -17,12 +17,18 @@ export function isRoundedInteger(written: string): boolean {
     : !Number.isFinite(Number(written));
 }
 
+/**
+ * Integers of up to 15 digits are exact, and only a long exponent overflows. The delimiter rules out fractions, and
+ * hexadecimal ids such as `"550e8400"`.
+ */
+const longNumbers = /(?:^|[\s:,[])(-?\d(?:\d{15}|[\d.]*e\+?\d{3})[\d.e+-]*)/gi;
+
 /** `json` must be valid. */
 export function hasRoundedInteger(json: string): boolean {
-  // Integers of up to 15 digits are exact, and only a long exponent overflows.
-  if (!/\d{16}|\de\+?\d{3}/i.test(json)) return false;
+  if (json.search(longNumbers) < 0) return false;
   const withoutStrings = json.replace(/\\./g, "").replace(/"[^"]*"/g, "");
-  return withoutStrings.match(/\d[\d.e+-]*/gi)?.some(isRoundedInteger) ?? false;
+  return [...withoutStrings.matchAll(longNumbers)]
+    .some(([, number]) => isRoundedInteger(number!));
 }
 
 /** The significant digits of a number: `15` for both `-0.0150` and `1.5e21`. */
