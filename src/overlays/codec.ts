@@ -4,28 +4,21 @@
  * @module
  */
 import type { World } from "../ports/world.ts";
+import type { ResolvedOverlay } from "../protocol/overlay/settings.ts";
 import {
   authenticatedCodec,
   digestCodec,
   type OverlayCodec,
-  type OverlayKey,
   type ReplayGuard,
-  type Secret,
 } from "../wire/gossiperl/mod.ts";
 
 /** The id of `symmetric_key` among those of `symmetric_keys`. */
 const singleKeyId = "0";
 
-export interface OverlayKeys {
-  readonly name: string;
-  readonly cipher: "aes-256-cbc" | "aes-256-gcm";
-  /** Used after `symmetric_keys`. */
-  readonly symmetric_key: Secret;
-  readonly symmetric_keys: readonly {
-    readonly id: string;
-    readonly key: Secret;
-  }[];
-}
+type OverlayKeys = Pick<
+  ResolvedOverlay,
+  "name" | "cipher" | "symmetric_key" | "symmetric_keys"
+>;
 
 /** A codec and its native ciphers. */
 export interface HeldCodec {
@@ -47,17 +40,17 @@ export function codecOf(
   const single = { id: singleKeyId, key: symmetric_key };
   const keys = isListed ? symmetric_keys : [...symmetric_keys, single];
   if (cipher === "aes-256-gcm") {
-    const aeads = keys.map(({ id, key }): OverlayKey => ({
+    const aeads = keys.map(({ id, key }) => ({
       id,
       aead: ciphers.aes256Gcm(key.reveal()),
     }));
-    const [first, ...others] = aeads as [OverlayKey, ...OverlayKey[]];
-    const options = {
+    const codec = authenticatedCodec({
       overlay: name,
-      keys: [first, ...others],
+      keys: aeads,
       random,
-    } as const;
-    return { codec: authenticatedCodec({ ...options, replays }), release() {} };
+      replays,
+    });
+    return { codec, release() {} };
   }
   const held = keys.map(({ key }) => ciphers.aes256Cbc(key.reveal()));
   const codecs = held.map((cipher) => digestCodec({ cipher }));

@@ -161,10 +161,8 @@ export class GroupAcks {
   #noteSent(name: string, nowMs: number): void {
     // Updates the entry in place. Deleting it first would make the map rehash again and again.
     this.#sent.set(name, nowMs);
-    if (this.#sent.size <= sentMax) return;
-    for (const first of this.#sent.keys()) {
-      this.#sent.delete(first);
-      return;
+    if (this.#sent.size > sentMax) {
+      this.#sent.delete(this.#sent.keys().next().value!);
     }
   }
 }

@@ -9,9 +9,8 @@
 import type { Digest, DigestAck } from "../../wire/gossiperl/digests.ts";
 import type { Secret } from "../../wire/secret.ts";
 import type { Ambient } from "../ambient.ts";
-import { Admission } from "../topology/admission.ts";
+import type { Admission } from "../topology/admission.ts";
 import { secondsOf } from "./ack_rows.ts";
-import type { Family } from "../../wire/addresses.ts";
 import { Clones } from "./clones.ts";
 import { ReportedHeartbeats } from "./reported_heartbeats.ts";
 import {
@@ -19,27 +18,19 @@ import {
   type MemberKind,
   type MemberRecord,
   type MemberRefusal,
+  type MemberRegistrySettings,
   newMember,
   type Origin,
 } from "./member.ts";
 import { MemberTable } from "./member_table.ts";
 import {
+  halfAdmission,
   type MemberNotification,
   type Reported,
   ReportedMembers,
 } from "./reported_members.ts";
-import { silenceMsMax, type Stage, type Thresholds } from "./thresholds.ts";
+import { silenceMsMax, type Stage } from "./thresholds.ts";
 import { isPort } from "../../wire/gossiperl/kinds.ts";
-
-export interface MemberRegistrySettings {
-  readonly memberName: string;
-  /** The secret that nodes share. */
-  readonly secret: Secret;
-  /** The address family of our sockets. */
-  readonly family: Family;
-  readonly thresholds: Thresholds;
-  readonly membersMax: number;
-}
 
 /** A member, or why the request is refused. */
 export type Authenticated =
@@ -54,9 +45,6 @@ export type DigestResult =
     /** A member that loses its name to the sender. The sender's next digest adds it. */
     readonly departure?: { readonly left: string };
   };
-
-/** Maximum number of new clients of this host per minute. */
-const clientsPerMinuteMax = 1_024;
 
 /** Changes in place, since every datagram uses it. */
 export class MemberRegistry {
@@ -74,25 +62,18 @@ export class MemberRegistry {
     this.#settings = settings;
     this.#wallMs = wallMs;
     this.#heartbeats = new ReportedHeartbeats(2 * settings.membersMax);
-    const reported = reportedSettings(settings);
     this.#reported = new ReportedMembers(
       this.table,
       this.#heartbeats,
-      reported,
+      () => this.#settings,
       wallMs,
     );
-    const half = Math.max(1, Math.floor(settings.membersMax / 2));
-    this.#clients = new Admission({
-      peersMax: half,
-      namesPerAddressMax: half,
-      namesPerMinuteMax: clientsPerMinuteMax,
-    });
+    this.#clients = halfAdmission(settings.membersMax);
   }
 
   /** Applies changed settings. Members stay even if they exceed a lowered limit. */
   reconfigure(settings: MemberRegistrySettings): void {
     this.#settings = settings;
-    this.#reported.reconfigure(reportedSettings(settings));
   }
 
   /** Handles a digest: adds or refreshes its sender if the secret is right. */
@@ -241,11 +222,4 @@ export class MemberRegistry {
     this.#heartbeats.removed(name, member.lastSeenAtMs, heldUntilMs);
     return member;
   }
-}
-
-function reportedSettings(
-  { memberName, family, thresholds, membersMax }: MemberRegistrySettings,
-) {
-  const { quarantineMs } = thresholds;
-  return { memberName, family, quarantineMs, membersMax };
 }

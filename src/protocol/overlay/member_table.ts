@@ -4,12 +4,13 @@
  * @module
  */
 import type { Endpoint } from "../../ports/world.ts";
+import { SetMap } from "../general/set_map.ts";
 import type { MemberRecord } from "./member.ts";
 import type { Stage } from "./thresholds.ts";
 
 export class MemberTable {
   readonly #members = new Map<string, MemberRecord>();
-  readonly #endpoints = new Map<string, Set<string>>();
+  readonly #endpoints = new SetMap<string>();
   readonly #clients = new Set<string>();
   #changes = 0;
 
@@ -37,13 +38,13 @@ export class MemberTable {
 
   /** Names of the members with this endpoint. Several nodes may share one. */
   at(endpoint: Endpoint): readonly string[] {
-    return [...this.#endpoints.get(keyOf(endpoint)) ?? []];
+    return [...this.#endpoints.get(keyOf(endpoint))];
   }
 
   add(member: MemberRecord): void {
     this.#members.set(member.name, member);
     if (member.kind === "local") this.#clients.add(member.name);
-    this.#enter(member);
+    this.#endpoints.add(keyOf(member.endpoint), member.name);
     this.#changes++;
   }
 
@@ -51,9 +52,9 @@ export class MemberTable {
   move(member: MemberRecord, address: string, port: number): void {
     const { endpoint } = member;
     if (endpoint.address === address && endpoint.port === port) return;
-    this.#leave(member);
+    this.#endpoints.delete(keyOf(member.endpoint), member.name);
     member.endpoint = { address, port };
-    this.#enter(member);
+    this.#endpoints.add(keyOf(member.endpoint), member.name);
     this.#changes++;
   }
 
@@ -67,22 +68,8 @@ export class MemberTable {
   remove(member: MemberRecord): void {
     this.#members.delete(member.name);
     this.#clients.delete(member.name);
-    this.#leave(member);
+    this.#endpoints.delete(keyOf(member.endpoint), member.name);
     this.#changes++;
-  }
-
-  #enter({ endpoint, name }: MemberRecord): void {
-    const key = keyOf(endpoint);
-    const names = this.#endpoints.get(key);
-    if (names) names.add(name);
-    else this.#endpoints.set(key, new Set([name]));
-  }
-
-  #leave({ endpoint, name }: MemberRecord): void {
-    const key = keyOf(endpoint);
-    const names = this.#endpoints.get(key);
-    names?.delete(name);
-    if (names?.size === 0) this.#endpoints.delete(key);
   }
 }
 

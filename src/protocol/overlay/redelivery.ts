@@ -13,6 +13,7 @@ import {
 } from "../../wire/gossiperl/envelope.ts";
 import { AgeMap } from "../general/age_map.ts";
 import { FairShares } from "../general/fair_shares.ts";
+import { SetMap } from "../general/set_map.ts";
 
 export interface RedeliverySettings {
   /** Time between two attempts, in ms. */
@@ -96,7 +97,7 @@ export class Redelivery {
   /** By sender, the oldest envelope first. */
   readonly #queues = new Map<string, AgeMap<Pending>>();
   /** Ids of pending envelopes by subscription. See `subscriptionOf`. */
-  readonly #bySubscription = new Map<string, Set<string>>();
+  readonly #bySubscription = new SetMap<string>();
   readonly #shares = new FairShares(pendingBytesMax);
   #dropped: Dropped[] = [];
   /** For members that have acknowledged nothing since a redelivery: when that was, and when they got the latest, in ms. */
@@ -162,9 +163,7 @@ export class Redelivery {
     getOrInsert(this.#queues, sender, () => new AgeMap())
       .set(id, pending);
     for (const member of members) {
-      const subscription = subscriptionOf(payloadType, member);
-      getOrInsert(this.#bySubscription, subscription, () => new Set())
-        .add(id);
+      this.#bySubscription.add(subscriptionOf(payloadType, member), id);
     }
   }
 
@@ -229,7 +228,7 @@ export class Redelivery {
   /** Drops pending deliveries to a member that unsubscribed. */
   endOfSubscription(eventType: string, member: string): void {
     const subscription = subscriptionOf(eventType, member);
-    for (const id of [...this.#bySubscription.get(subscription) ?? []]) {
+    for (const id of [...this.#bySubscription.get(subscription)]) {
       this.#drop(this.#pending.get(id)!, "unsubscribed", [member]);
     }
   }
@@ -344,10 +343,7 @@ export class Redelivery {
   #release(pending: Pending, member: string): boolean {
     if (!pending.waiting.delete(member)) return false;
     const { id, payloadType, sender, size } = pending;
-    const subscription = subscriptionOf(payloadType, member);
-    const ids = this.#bySubscription.get(subscription);
-    ids?.delete(id);
-    if (ids?.size === 0) this.#bySubscription.delete(subscription);
+    this.#bySubscription.delete(subscriptionOf(payloadType, member), id);
     if (pending.waiting.size > 0) return true;
     this.#pending.delete(id);
     if (this.#pending.size === 0) this.#unanswered.clear();

@@ -8,6 +8,7 @@
  * @module
  */
 import type { DigestSubscription } from "../../wire/gossiperl/digests.ts";
+import { SetMap } from "../general/set_map.ts";
 
 export interface SubscriptionSettings {
   /** Our own name, the origin of subscriptions on this host. */
@@ -47,7 +48,7 @@ const endedAges = 10;
 export class RemoteSubscriptions {
   #settings: SubscriptionSettings;
   /** Keys of subscriptions by member and by origin. */
-  readonly #keysOf = new Map<string, Set<string>>();
+  readonly #keysOf = new SetMap<string>();
   readonly #held = new Map<string, Held>();
   /** Ended subscriptions, the oldest first. */
   readonly #ended = new Map<string, Held>();
@@ -111,9 +112,9 @@ export class RemoteSubscriptions {
     });
   }
 
-  /** Ends all subscriptions of a member and returns them. */
-  endOf(member: string, nowMs: number): readonly DigestSubscription[] {
-    return this.#end(nowMs, () => true, this.#keysOf.get(member) ?? []);
+  /** Ends all subscriptions of a member. */
+  endOf(member: string, nowMs: number): void {
+    this.#end(nowMs, () => true, this.#keysOf.get(member));
   }
 
   /** Members that subscribe to an event type. */
@@ -155,12 +156,9 @@ export class RemoteSubscriptions {
 
   #count(row: DigestSubscription, by: number): void {
     const { eventType, memberName, origin } = row;
-    for (const name of new Set([memberName, origin])) {
-      const keys = this.#keysOf.get(name) ?? new Set();
-      if (by > 0) keys.add(keyOf(row));
-      else keys.delete(keyOf(row));
-      if (keys.size > 0) this.#keysOf.set(name, keys);
-      else this.#keysOf.delete(name);
+    for (const name of [memberName, origin]) {
+      if (by > 0) this.#keysOf.add(name, keyOf(row));
+      else this.#keysOf.delete(name, keyOf(row));
     }
     const members = this.#members.get(eventType) ?? new Map<string, number>();
     const count = (members.get(memberName) ?? 0) + by;

@@ -35,8 +35,8 @@ export interface FreshHeartbeat {
 }
 
 interface History {
-  /** The latest heartbeat from each reporter, in seconds. The oldest reporter comes first. */
-  readonly rows: Map<string, number>;
+  /** The latest heartbeat from each reporter, in seconds. */
+  readonly rows: AgeMap<number>;
   /** After the member left: until when reports can't add it again, in ms. */
   heldUntilMs: number;
   /** After the member left: when it was last heard from, in ms. */
@@ -74,7 +74,7 @@ export class ReportedHeartbeats {
   ): FreshHeartbeat | undefined {
     const history = this.#historyOf(row.name);
     const before = history.rows.get(row.reporter);
-    note(history.rows, row);
+    history.rows.set(row.reporter, row.heartbeat);
     if (nowMs < history.heldUntilMs) return undefined;
     const hasGrown = before !== undefined && row.heartbeat > before;
     const isFirst = before === undefined &&
@@ -108,7 +108,11 @@ export class ReportedHeartbeats {
 
   #historyOf(name: string): History {
     const history = this.#names.get(name) ??
-      { rows: new Map(), heldUntilMs: -Infinity, lastSeenAtMs: -Infinity };
+      {
+        rows: new AgeMap<number>(reportersMax),
+        heldUntilMs: -Infinity,
+        lastSeenAtMs: -Infinity,
+      };
     this.#names.set(name, history);
     return history;
   }
@@ -134,13 +138,4 @@ function isUnknown(
 /** A reporter's own row is current. Other rows were rounded down twice. */
 function ageOf(row: HeartbeatReport, seconds: number): number {
   return row.name === row.reporter ? 0 : Math.max(0, seconds) + 1;
-}
-
-function note(
-  rows: Map<string, number>,
-  { reporter, heartbeat }: HeartbeatReport,
-) {
-  rows.delete(reporter);
-  rows.set(reporter, heartbeat);
-  if (rows.size > reportersMax) rows.delete(rows.keys().next().value!);
 }

@@ -8,6 +8,7 @@
  * @module
  */
 import type { DigestSubscription } from "../../wire/gossiperl/digests.ts";
+import { SetMap } from "../general/set_map.ts";
 import { secondsOf } from "./ack_rows.ts";
 import { isBuiltIn, isEventType } from "./events.ts";
 import { isMemberName } from "./member.ts";
@@ -28,11 +29,6 @@ export interface Subscribers {
   readonly remote: readonly string[];
 }
 
-export interface Names {
-  /** Whether a name belongs to a remote member. Rows about unknown members are refused. */
-  readonly isRemoteMember: (name: string) => boolean;
-}
-
 export class Subscriptions {
   /** Receives each type that gets its first subscriber here, or loses its last. */
   onChange: (eventType: string, isSubscribed: boolean) => void = () => {};
@@ -40,7 +36,7 @@ export class Subscriptions {
   /** For each event type, the clients, and how many subscriptions this process has under our own name. */
   readonly #ours = new Map<string, Map<string, number>>();
   /** Event types by client. */
-  readonly #typesOf = new Map<string, Set<string>>();
+  readonly #typesOf = new SetMap<string>();
   readonly #others: RemoteSubscriptions;
   #oursCount = 0;
   /** When we last confirmed our own subscriptions, in s of the wall clock. */
@@ -78,8 +74,7 @@ export class Subscriptions {
     const subscribers = known ?? new Map<string, number>();
     subscribers.set(subscriber, this.#isUs(subscriber) ? times + 1 : 1);
     this.#ours.set(eventType, subscribers);
-    const types = this.#typesOf.get(subscriber) ?? new Set();
-    this.#typesOf.set(subscriber, types.add(eventType));
+    this.#typesOf.add(subscriber, eventType);
     this.#confirmed = Math.max(this.#confirmed, secondsOf(dateMs));
     if (!known) this.onChange(eventType, true);
     return undefined;
@@ -96,9 +91,7 @@ export class Subscriptions {
     }
     subscribers.delete(subscriber);
     if (subscribers.size === 0) this.#ours.delete(eventType);
-    const types = this.#typesOf.get(subscriber);
-    types?.delete(eventType);
-    if (types?.size === 0) this.#typesOf.delete(subscriber);
+    this.#typesOf.delete(subscriber, eventType);
     this.#oursCount--;
     if (subscribers.size === 0) this.onChange(eventType, false);
     return true;
@@ -109,18 +102,18 @@ export class Subscriptions {
     this.#confirmed = secondsOf(dateMs);
   }
 
-  /** Merges rows that `reporter` sent. Returns the number of refused rows by reason. */
+  /** Merges rows that `reporter` sent, except those about unknown members. Returns the number of refused rows by reason. */
   merge(
     reporter: string,
     rows: readonly DigestSubscription[],
-    names: Names,
+    isRemoteMember: (name: string) => boolean,
     nowMs: number,
   ): ReadonlyMap<SubscriptionRefusal, number> {
     const refused = new Map<SubscriptionRefusal, number>();
     for (const row of rows) {
       // Other nodes repeat our own subscriptions. Ours are always up to date.
       if (this.#isUs(row.origin) || this.#isUs(row.memberName)) continue;
-      const refusal = this.#refusalOf(row, names) ??
+      const refusal = this.#refusalOf(row, isRemoteMember) ??
         this.#others.take(row, reporter, nowMs);
       if (refusal) refused.set(refusal, (refused.get(refusal) ?? 0) + 1);
     }
@@ -135,15 +128,11 @@ export class Subscriptions {
     return this.#others.sweep(nowMs, isSilent);
   }
 
-  /** Ends all subscriptions of a member, including those it reported for others, and returns them. */
-  endOf(member: string, nowMs: number): readonly DigestSubscription[] {
-    const ended: DigestSubscription[] = [];
-    const types = this.#isUs(member) ? [] : this.#typesOf.get(member) ?? [];
-    for (const eventType of [...types]) {
-      ended.push(this.#row(eventType, member));
-      this.unsubscribe(eventType, member);
-    }
-    return [...ended, ...this.#others.endOf(member, nowMs)];
+  /** Ends all subscriptions of a member, including those it reported for others. */
+  endOf(member: string, nowMs: number): void {
+    const types = this.#isUs(member) ? [] : [...this.#typesOf.get(member)];
+    for (const eventType of types) this.unsubscribe(eventType, member);
+    this.#others.endOf(member, nowMs);
   }
 
   subscribersOf(eventType: string): Subscribers {
@@ -152,7 +141,7 @@ export class Subscriptions {
     const own = this.#typesOf.get(memberName);
     return {
       local: [...here?.keys() ?? []].filter((name) => name !== memberName),
-      isHere: own !== undefined && wants(own, eventType),
+      isHere: own.size > 0 && wants(own, eventType),
       remote: isBuiltIn(eventType) ? [] : this.#others.membersFor(eventType),
     };
   }
@@ -196,7 +185,7 @@ export class Subscriptions {
 
   #refusalOf(
     { eventType, memberName, origin, heartbeat }: DigestSubscription,
-    { isRemoteMember }: Names,
+    isRemoteMember: (name: string) => boolean,
   ): SubscriptionRefusal | undefined {
     const isRow = [eventType, memberName, origin].every(isMemberName) &&
       Number.isSafeInteger(heartbeat) && heartbeat >= 0;

@@ -55,77 +55,63 @@ export const digestSubscription: StructCodec<DigestSubscription> = struct<
   },
 );
 
-const digest = struct<Digest, "type">({ type: "digest" }, {
-  name: [1, name],
-  port: [2, port],
-  heartbeat: [3, heartbeat],
-  id: [4, id],
-  secret: [5, secret],
-});
-
-const digestAck = struct<DigestAck, "type">({ type: "digestAck" }, {
-  name: [1, name],
-  heartbeat: [2, heartbeat],
-  replyId: [3, id],
-  membership: [4, rows(digestMember)],
-});
-
-const digestSubscriptions = struct<DigestSubscriptions, "type">(
-  { type: "digestSubscriptions" },
-  {
-    name: [1, name],
-    heartbeat: [2, heartbeat],
-    replyId: [3, id],
-    subscriptions: [4, rows(digestSubscription)],
-  },
-);
-
-const digestExit = struct<DigestExit, "type">({ type: "digestExit" }, {
-  name: [1, name],
-  heartbeat: [2, heartbeat],
-  secret: [3, secret],
-});
-
-const digestEvent = struct<DigestEvent, "type">({ type: "digestEvent" }, {
-  eventType: [1, name],
-  eventObject: [2, text],
-  heartbeat: [3, heartbeat],
-});
-
-const digestForwardedAck = struct<DigestForwardedAck, "type">(
-  { type: "digestForwardedAck" },
-  {
-    name: [1, name],
-    replyId: [2, id],
-    secret: [3, secret],
-  },
-);
-
-const digestError = struct<DigestError, "type">({ type: "digestError" }, {
-  name: [1, name],
-  heartbeat: [2, heartbeat],
-  errorCode: [3, errorCode],
-  errorEntity: [4, text],
-  errorEntityName: [5, text],
-  errorMessage: [6, text],
-  replyId: [7, id],
-});
-
 /** The structs of all payload types that the protocol defines. */
 export const digestStructs: Readonly<
   Record<KnownDigest["type"], StructCodec<KnownDigest>>
 > = {
-  digest,
-  digestAck,
-  digestSubscriptions,
-  digestExit,
+  digest: struct<Digest, "type">({ type: "digest" }, {
+    name: [1, name],
+    port: [2, port],
+    heartbeat: [3, heartbeat],
+    id: [4, id],
+    secret: [5, secret],
+  }),
+  digestAck: struct<DigestAck, "type">({ type: "digestAck" }, {
+    name: [1, name],
+    heartbeat: [2, heartbeat],
+    replyId: [3, id],
+    membership: [4, rows(digestMember)],
+  }),
+  digestSubscriptions: struct<DigestSubscriptions, "type">(
+    { type: "digestSubscriptions" },
+    {
+      name: [1, name],
+      heartbeat: [2, heartbeat],
+      replyId: [3, id],
+      subscriptions: [4, rows(digestSubscription)],
+    },
+  ),
+  digestExit: struct<DigestExit, "type">({ type: "digestExit" }, {
+    name: [1, name],
+    heartbeat: [2, heartbeat],
+    secret: [3, secret],
+  }),
   digestSubscribe: subscribing("digestSubscribe"),
   digestUnsubscribe: subscribing("digestUnsubscribe"),
   digestSubscribeAck: subscribed("digestSubscribeAck"),
   digestUnsubscribeAck: subscribed("digestUnsubscribeAck"),
-  digestEvent,
-  digestForwardedAck,
-  digestError,
+  digestEvent: struct<DigestEvent, "type">({ type: "digestEvent" }, {
+    eventType: [1, name],
+    eventObject: [2, text],
+    heartbeat: [3, heartbeat],
+  }),
+  digestForwardedAck: struct<DigestForwardedAck, "type">(
+    { type: "digestForwardedAck" },
+    {
+      name: [1, name],
+      replyId: [2, id],
+      secret: [3, secret],
+    },
+  ),
+  digestError: struct<DigestError, "type">({ type: "digestError" }, {
+    name: [1, name],
+    heartbeat: [2, heartbeat],
+    errorCode: [3, errorCode],
+    errorEntity: [4, text],
+    errorEntityName: [5, text],
+    errorMessage: [6, text],
+    replyId: [7, id],
+  }),
 };
 
 function subscribing(

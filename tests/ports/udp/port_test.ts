@@ -288,7 +288,7 @@ function running({ listener }: { listener?: string | undefined } = {
   };
   const port = udpPort<Value, Value>({
     world: { udp, clock },
-    options,
+    options: () => options,
     codec: {
       open: ([first = 0]) =>
         first < 200

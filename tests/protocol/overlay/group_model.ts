@@ -163,10 +163,8 @@ export class OurNode implements GroupNode {
       const { alive } = this.registry.report(packet, origin, ours);
       this.#acks.noteAnswer(packet.name, alive, ours);
     } else if (packet.type === "digestSubscriptions") {
-      const names = {
-        isRemoteMember: (name: string) =>
-          this.registry.table.get(name)?.kind === "remote",
-      };
+      const names = (name: string) =>
+        this.registry.table.get(name)?.kind === "remote";
       const { name, subscriptions: rows } = packet;
       this.subscriptions.merge(name, rows, names, ours);
       this.#sent.noteSent(rows, ours);

@@ -9,7 +9,7 @@ const settings = {
   keptMs: 180_000,
   subscriptionsMax: 100,
 };
-const everybody = { isRemoteMember: () => true };
+const everybody = () => true;
 const t0 = 1_000_000_000;
 
 function row(
@@ -68,7 +68,7 @@ Deno.test("rows about ourselves or unknown members, and invalid rows, are refuse
     row("news", "x", NaN),
     row("news", "stranger", 9),
   ];
-  const names = { isRemoteMember: (name: string) => name === "x" };
+  const names = (name: string) => name === "x";
   const refused = it.merge("x", rows, names, t0);
   assert.deepEqual(Object.fromEntries(refused), {
     built_in: 1,
@@ -150,8 +150,9 @@ Deno.test("a member's subscriptions end when it leaves", () => {
   const it = new Subscriptions(settings);
   it.subscribe("news", "client", t0);
   it.merge("x", [row("news", "x", 5), row("more", "x", 5)], everybody, t0);
-  assert.equal(it.endOf("client", t0).length, 1);
-  assert.equal(it.endOf("x", t0).length, 2);
+  it.endOf("client", t0);
+  assert.equal(it.size, 2);
+  it.endOf("x", t0);
   assert.equal(it.size, 0);
   // Other nodes may not know yet, but a row from the member itself counts.
   it.merge("y", [row("news", "x", 5)], everybody, t0 + 1);

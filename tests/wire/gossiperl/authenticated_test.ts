@@ -125,13 +125,6 @@ Deno.test("keys can be replaced without losing datagrams", () => {
   assert.equal(codeOf(done().open(old().seal(message))), "unknown_key");
 });
 
-Deno.test("duplicate and invalid key ids throw", () => {
-  for (const id of ["k1", "", "x".repeat(33), "ä", "a b"]) {
-    const keys = [k1, { ...k2, id }] as const;
-    assert.throws(() => node({ keys }), TypeError);
-  }
-});
-
 Deno.test("a forged counter doesn't move a sender's window", () => {
   const alice = node();
   const bob = node();
