@@ -13,7 +13,6 @@ import {
   decodeFields,
   encodeEnvelope,
   encodeFields,
-  type Envelope,
   isKnownType,
   type ThriftField,
 } from "../wire/gossiperl/mod.ts";
@@ -68,16 +67,14 @@ export function ownEnvelope(
   fields: readonly ThriftField[],
   id: string,
   codec: { envelopeBytesMax(datagramBytesMax: number): number },
-): Envelope {
+): Uint8Array {
   const payload = ownPayload(payloadType, fields);
   const bytes = encodeEnvelope({ id, payloadType, payload });
   const bytesMax = codec.envelopeBytesMax(datagramBytesMax);
-  if (bytes.length > bytesMax) {
-    throw new RangeError(
-      `Cannot publish ${payloadType}: the event takes ${bytes.length} bytes; the limit is ${bytesMax}`,
-    );
-  }
-  return { id, payloadType, payload, bytes };
+  if (bytes.length <= bytesMax) return bytes;
+  throw new RangeError(
+    `Cannot publish ${payloadType}: the event takes ${bytes.length} bytes; the limit is ${bytesMax}`,
+  );
 }
 
 /** Decodes an envelope for subscribers. Its payload remains a view of the whole batch. */

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { AsyncLocalStorage } from "node:async_hooks";
 import { Subscribers } from "../../src/overlays/subscription.ts";
-import { FirstSeconds } from "../../src/overlays/first_seconds.ts";
 import { simulation } from "../../src/sim/mod.ts";
 import { Lan, listen, range } from "./listeners_trial/lan.ts";
 
@@ -39,7 +38,7 @@ Deno.test("an overflow becomes one gap, and only for its listener", async () => 
   const sim = simulation({ seed: 1 }), { clock } = sim, dropped: string[] = [];
   const subscribers = new Subscribers({
     clock,
-    start: new FirstSeconds(clock, 1),
+    startSeconds: 1,
     dropped: ({ id }) => void dropped.push(id),
     warn: assert.fail,
   });

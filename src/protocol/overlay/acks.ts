@@ -10,11 +10,6 @@
  * @module
  */
 
-export interface GroupAckSettings {
-  /** Time between two digests of a node, in ms. */
-  readonly roundMs: number;
-}
-
 export interface GroupAck<Row> {
   /** The id of the digest that this answers. */
   readonly replyId: string;
@@ -36,7 +31,7 @@ const sentMax = 65_536;
 
 /** Requests and answers seen in the group. */
 export class GroupAcks {
-  #settings: GroupAckSettings;
+  readonly #roundMs: () => number;
   /** Members whose digest has no answer yet, and the id of that digest. */
   readonly #requesters = new Map<string, string>();
   /** When the group last received a row for each member, in ms. */
@@ -48,12 +43,9 @@ export class GroupAcks {
   #ackedAtMs = -Infinity;
   #cursor = 0;
 
-  constructor(settings: GroupAckSettings) {
-    this.#settings = settings;
-  }
-
-  reconfigure(settings: GroupAckSettings): void {
-    this.#settings = settings;
+  /** @param roundMs Returns the time between two digests of a node. */
+  constructor(roundMs: () => number) {
+    this.#roundMs = roundMs;
   }
 
   /** When to decide whether to answer, in ms. Undefined without a request. */
@@ -87,7 +79,7 @@ export class GroupAcks {
     this.#noteSent(requester.name, nowMs);
     if (requester.isNew) this.#newcomerAtMs ??= nowMs;
     if (this.#dueAtMs !== undefined) return;
-    const { roundMs } = this.#settings;
+    const roundMs = this.#roundMs();
     const windowMs = Math.min(roundMs / 2, waitMsEach * nodes);
     const waitMs = waitMsOf(windowMs, nodes, random);
     this.#dueAtMs = Math.max(nowMs + waitMs, this.#ackedAtMs + roundMs);
@@ -141,7 +133,7 @@ export class GroupAcks {
     rows: readonly Row[],
     nowMs: number,
   ): { unsent: readonly Row[]; known: readonly Row[] } {
-    const sentMs = sentRounds * this.#settings.roundMs;
+    const sentMs = sentRounds * this.#roundMs();
     // A new member missed everything sent before it joined.
     const sinceMs = Math.max(
       this.#newcomerAtMs ?? -Infinity,

@@ -7,6 +7,7 @@
  *
  * @module
  */
+import { AgeMap } from "../general/age_map.ts";
 
 /** Work that has a limit. */
 export type LimitedKind = "datagrams" | "copies" | "lists";
@@ -112,32 +113,18 @@ export class RateLimits {
   }
 }
 
-/** Ids remembered for one second: twice what the busiest sender can cause. */
+/** Ids remembered: twice what the busiest sender can cause in a second. */
 const oncePerSecondIdsMax = 16_384;
 
 /** Allows each id once a second. */
 export class OncePerSecond {
-  /** When ids were last allowed, in ms: those of the current second and of the previous one. */
-  #latest = new Map<string, number>();
-  #earlier = new Map<string, number>();
-  #sinceMs = -Infinity;
-
-  /** Number of remembered ids. */
-  get size(): number {
-    return this.#latest.size + this.#earlier.size;
-  }
+  /** When each id was last allowed, in ms. */
+  readonly #allowedAtMs = new AgeMap<number>(oncePerSecondIdsMax);
 
   /** Returns false if the same id was allowed within the last second. */
   allows(id: string, nowMs: number): boolean {
-    const isOver = nowMs - this.#sinceMs >= 1_000;
-    if (isOver || this.#latest.size >= oncePerSecondIdsMax) {
-      this.#earlier = this.#latest;
-      this.#latest = new Map();
-      this.#sinceMs = nowMs;
-    }
-    const atMs = this.#latest.get(id) ?? this.#earlier.get(id) ?? -Infinity;
-    if (nowMs - atMs < 1_000) return false;
-    this.#latest.set(id, nowMs);
+    if (nowMs - (this.#allowedAtMs.get(id) ?? -Infinity) < 1_000) return false;
+    this.#allowedAtMs.set(id, nowMs);
     return true;
   }
 }

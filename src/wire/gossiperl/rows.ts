@@ -7,12 +7,16 @@
 import { concat } from "../bytes.ts";
 import { utf8Of } from "../pool.ts";
 import type { StructCodec } from "../thrift/struct.ts";
-import { STOP, ThriftType } from "../thrift/types.ts";
+import {
+  FIELD_HEADER_BYTES,
+  LIST_HEADER_BYTES,
+  STOP,
+  ThriftType,
+} from "../thrift/types.ts";
 import { ThriftWriter } from "../thrift/writer.ts";
 import type { DigestMember, DigestSubscription } from "./digests.ts";
 import { heartbeat, id, name } from "./kinds.ts";
 import { ROWS_MAX } from "./limits.ts";
-import { emptyRowsPayloadBytes, payloadBytesMax } from "./sizes.ts";
 import { digestMember, digestSubscription } from "./structs.ts";
 
 /** The payload types with a list of rows. */
@@ -25,11 +29,24 @@ interface RowsHead {
   readonly replyId: string;
 }
 
-interface EncodedPayload {
-  readonly payloadType: RowsType;
-  /** The encoded struct. */
-  readonly payload: Uint8Array;
+interface RowsDigest extends RowsHead {
+  /** Unix time of the sender, in seconds. */
+  readonly heartbeat: number;
+  /** The result of {@linkcode encodeRows}. */
+  readonly rows: Uint8Array;
 }
+
+/** Bytes of a UUID as text. All ids that Rookery creates are UUIDs. */
+const UUID_BYTES = 36;
+
+const STRING_FIELD_BYTES = FIELD_HEADER_BYTES + 4;
+
+/** An envelope without its type and its payload: three strings and STOP. */
+const ENVELOPE_BYTES = 3 * STRING_FIELD_BYTES + UUID_BYTES + 1;
+
+/** A payload without its texts and rows: two strings, the heartbeat, the list and STOP. */
+const PAYLOAD_BYTES = 2 * STRING_FIELD_BYTES + FIELD_HEADER_BYTES + 8 +
+  FIELD_HEADER_BYTES + LIST_HEADER_BYTES + 1;
 
 /**
  * Encodes a row of a `digestAck`.
@@ -65,13 +82,8 @@ export function encodeRows(rows: readonly Uint8Array[]): Uint8Array {
  */
 export function encodeRowsDigest(
   payloadType: RowsType,
-  head: RowsHead & {
-    /** Unix time of the sender, in seconds. */
-    readonly heartbeat: number;
-    /** The result of {@linkcode encodeRows}. */
-    readonly rows: Uint8Array;
-  },
-): EncodedPayload {
+  head: RowsDigest,
+): { payloadType: RowsType; payload: Uint8Array } {
   const writer = new ThriftWriter(256 + head.rows.length);
   writer.field(name.type, 1);
   name.write(writer, head.name);
@@ -94,8 +106,9 @@ export function roomForRows(
   { name, replyId }: RowsHead,
   envelopeBytesMax: number,
 ): number {
-  return payloadBytesMax(payloadType.length, envelopeBytesMax) -
-    emptyRowsPayloadBytes(utf8Bytes(name), utf8Bytes(replyId));
+  const base64Bytes = envelopeBytesMax - ENVELOPE_BYTES - payloadType.length;
+  return Math.floor(base64Bytes / 4) * 3 - PAYLOAD_BYTES - utf8Bytes(name) -
+    utf8Bytes(replyId);
 }
 
 /**

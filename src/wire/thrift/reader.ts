@@ -116,7 +116,11 @@ export class ThriftReader extends ByteReader<ThriftErrorCode> {
     }
   }
 
-  #text(decode: typeof utf8Text, bytesMin: number, bytesMax: number): string {
+  #text(
+    decode: typeof printableText,
+    bytesMin: number,
+    bytesMax: number,
+  ): string {
     const size = this.size();
     const at = this.offset;
     this.advance(size);

@@ -109,7 +109,7 @@ export class OurNode implements GroupNode {
   /** Ids that reached its client, in order. */
   readonly delivered: string[] = [];
   readonly #rows: AckRows;
-  readonly #acks = new GroupAcks({ roundMs });
+  readonly #acks = new GroupAcks(() => roundMs);
   readonly #sent: GroupSubscriptions;
   readonly #seen = new Seen();
   #nextRoundMs: number;
@@ -138,7 +138,7 @@ export class OurNode implements GroupNode {
       keptMs: 180_000,
       subscriptionsMax: 1_000,
     });
-    this.#sent = new GroupSubscriptions(settings);
+    this.#sent = new GroupSubscriptions(() => settings);
     this.#rows = new AckRows(this.registry.table);
     this.#nextRoundMs = group.nowMs + group.random() * roundMs;
     group.nodes.push(this);

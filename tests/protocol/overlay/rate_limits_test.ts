@@ -31,15 +31,14 @@ Deno.test("made-up senders share one account", () => {
   assert(it.size <= sendersMax + 1);
 });
 
-Deno.test("an id is allowed once a second, then forgotten", () => {
+Deno.test("an id is allowed once a second, and only the latest are remembered", () => {
   const it = new OncePerSecond();
   const allowed = Array.from({ length: 50 }, (_, i) => i * 100)
     .filter((nowMs) => it.allows("a", nowMs));
   assert.deepEqual(allowed, [0, 1_000, 2_000, 3_000, 4_000]);
   for (let i = 0; i < 100_000; i++) assert(it.allows(`${i}`, 4_500));
-  assert(it.size < 40_000, "bounded");
-  for (const nowMs of [5_500, 6_500]) assert(it.allows("a", nowMs));
-  assert(it.size <= 2);
+  assert(!it.allows("99999", 4_500));
+  assert(it.allows("0", 4_500), "the oldest ids are forgotten");
 });
 
 function member(name: string, address: string, stage: Stage = "reachable") {

@@ -171,11 +171,11 @@ Deno.test("the number of subscriptions is limited", () => {
 });
 
 Deno.test("the group receives our rows every round, and others' rows that nobody sent", () => {
-  const it = new GroupSubscriptions({
+  const it = new GroupSubscriptions(() => ({
     memberName: "us",
     roundMs: 2_000,
     staleMs: 20_000,
-  });
+  }));
   const rows = [row("a", "us", 10), row("b", "x", 5), row("c", "y", 5)];
   it.noteSent([row("b", "x", 5)], t0);
   assert.deepEqual(it.take(rows, t0), [rows[0], rows[2]]);
@@ -185,11 +185,11 @@ Deno.test("the group receives our rows every round, and others' rows that nobody
 });
 
 Deno.test("many subscriptions of ours are each sent in time", () => {
-  const it = new GroupSubscriptions({
+  const it = new GroupSubscriptions(() => ({
     memberName: "us",
     roundMs: 2_000,
     staleMs: 20_000,
-  });
+  }));
   const rows = Array.from({ length: 1_000 }, (_, i) => row(`t${i}`, "us", 1));
   const sent = new Map<string, number>();
   for (let round = 0; round < 10; round++) {
