@@ -287,6 +287,26 @@ test(
 );
 
 test(
+  "a web role keeps tables with row security and the program's views, but gets no table that a migration adds",
+  async (url, stack) => {
+    stack.use(await openStore(url));
+    await sql(
+      url,
+      `CREATE ROLE anonymous; ALTER TABLE durable_actor ENABLE ROW LEVEL SECURITY;
+      CREATE VIEW durable_orders AS SELECT id FROM durable_actor;
+      GRANT ALL ON durable_actor, durable_orders TO anonymous;
+      DROP TABLE durable_mark; DELETE FROM durable_addition WHERE name = 'guarded_writes'`,
+    );
+    stack.use(await openStore(url));
+    const tables = await sql(
+      url,
+      "SELECT DISTINCT table_name::text FROM information_schema.table_privileges WHERE grantee = 'anonymous' ORDER BY 1",
+    );
+    assert.deepEqual(tables.flat(), ["durable_actor", "durable_orders"]);
+  },
+);
+
+test(
   "errors have the server's detail and hint, but no state",
   async (url, stack) => {
     const store = stack.use(await openStore(url));
