@@ -96,7 +96,7 @@ export function typesOf(logic: any): RequestTypes {
 /** For a request that has no running actor. */
 export const noTypes: RequestTypes = typesOf({});
 
-/** Takes an asked event, a copy of it, or the `reply` of an actor in memory. */
+/** Takes an asked event, a copy of it, or its `reply`. */
 export function requestFor(value: any): Request | undefined {
   return value?.[REQUEST]?.();
 }
