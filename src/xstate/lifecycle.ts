@@ -6,7 +6,7 @@
  * @module
  */
 import type { AnyRef } from "./logic.ts";
-import { onRejection } from "./rejections.ts";
+import { callSafely } from "./rejections.ts";
 import { largeBytes } from "./sizes.ts";
 import { releaseFrames, summaryOf } from "./stored_errors.ts";
 
@@ -16,8 +16,11 @@ import { releaseFrames, summaryOf } from "./stored_errors.ts";
  * An actor's cleanup code can throw, for example the `[Symbol.dispose]` of a resource from `fromPort`. You then get two
  * events: one for the actor's end, and a `crashed` event with the cleanup's error.
  */
-export type LifecycleEvent =
-  & LifecycleMark
+export type LifecycleEvent = LifecycleMark & LifecycleNotification;
+
+/** Advanced. A lifecycle event without `sequence` and `atMs`, which `Lifecycle.record` adds. */
+export type LifecycleNotification =
+  & { readonly path: string }
   & (
     | { readonly type: "started" | "stopped" | "completed" }
     | { readonly type: "crashed"; readonly error: unknown }
@@ -61,21 +64,6 @@ export interface LifecycleMark {
   /** The actor's path in the tree, such as `topologies/gossip/socket`. */
   readonly path: string;
 }
-
-/** Advanced. A lifecycle event without `sequence` and `atMs`, which `Lifecycle.record` adds. */
-export type LifecycleNotification =
-  & { readonly path: string }
-  & (
-    | { readonly type: "started" | "stopped" | "completed" }
-    | { readonly type: "crashed"; readonly error: unknown }
-    | GaveUp
-    | {
-      readonly type: "restarted";
-      readonly restarts: number;
-      readonly siblings?: readonly string[];
-    }
-    | EventSent
-  );
 
 /**
  * A listener for `Lifecycle.subscribe`. It receives each lifecycle event, and the actor that the event is about. The
@@ -183,12 +171,8 @@ export class Lifecycle {
     this.#troubles.note(event);
     if ("error" in event) this.#limitErrors(event);
     for (const listener of this.#listeners) {
-      try {
-        onRejection(listener(event, ref), this.listenerFailed);
-      } catch (error) {
-        // An error in a listener must not crash the actor that the event is about.
-        this.listenerFailed(error);
-      }
+      // An error in a listener must not crash the actor that the event is about.
+      callSafely(() => listener(event, ref), this.listenerFailed);
     }
   }
 

@@ -12,6 +12,18 @@ export function onRejection(
   if (result instanceof Promise) result.catch(failed);
 }
 
+/** Calls the program, and passes on what that throws or rejects with. */
+export function callSafely(
+  call: () => unknown,
+  failed: (error: unknown) => void,
+): void {
+  try {
+    onRejection(call(), failed);
+  } catch (error) {
+    failed(error);
+  }
+}
+
 /** For a value that may be a promise where none is allowed. The caller reports that mistake in place of the rejection. */
 export function abandon(refused: unknown): void {
   onRejection(refused, () => {});

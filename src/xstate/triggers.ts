@@ -4,7 +4,7 @@
  * @module
  */
 import { FREEZE_ADVICE } from "./frozen_contexts.ts";
-import { onRejection } from "./rejections.ts";
+import { callSafely } from "./rejections.ts";
 
 export interface Trigger {
   /** The type of the event. Empty for an observer, which gets none. */
@@ -58,13 +58,10 @@ export function callListener<Event>(
   failed: (error: unknown) => void,
   source?: string,
 ): void {
-  const fail = (error: unknown): void =>
-    failed(thrownOn(error, textIn(event, "type"), source));
-  try {
-    onRejection(listener(event), fail);
-  } catch (error) {
-    fail(error);
-  }
+  callSafely(
+    () => listener(event),
+    (error) => failed(thrownOn(error, textIn(event, "type"), source)),
+  );
 }
 
 export function triggerOf(error: unknown): Trigger | undefined {
