@@ -14,7 +14,7 @@ import { hooks } from "./step_hooks.ts";
 import { watchSteps } from "./steps.ts";
 import { logicOf, onTermination, reportLate } from "./system.ts";
 import { runnerOf } from "./system_hooks.ts";
-import { thrownOnAction } from "./triggers.ts";
+import { textIn, thrownOn } from "./triggers.ts";
 import { witnessOf } from "./witness.ts";
 import { watchInput } from "./first_snapshot.ts";
 import type { Action, AnyEvent, Ref, System } from "./private_types.ts";
@@ -151,12 +151,23 @@ async function follow(
   try {
     await action;
   } catch (error) {
-    explainFrozenWrite(ref, error);
-    witnessOf(ref)?.recorder?.actionFailed(ref, Object(info).event, error);
-    fail(thrownOnAction(error, info), ref);
+    noteFailedAction(ref, error, info);
+    fail(error, ref);
   } finally {
     system.actionsRunning--;
   }
+}
+
+/** Call it when an action fails after its step. `info` is the action's first argument. */
+export function noteFailedAction(
+  ref: AnyRef,
+  error: unknown,
+  info: unknown,
+): void {
+  const { event } = Object(info);
+  explainFrozenWrite(ref, error);
+  thrownOn(error, textIn(event, "type"));
+  witnessOf(ref)?.recorder?.actionFailed(ref, event, error);
 }
 
 function fail(error: unknown, ref: AnyRef): void {

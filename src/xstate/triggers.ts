@@ -43,14 +43,6 @@ export function thrownOn(
   return error;
 }
 
-/** The same for an action, given its first argument. */
-export function thrownOnAction(error: unknown, info: unknown): unknown {
-  return thrownOn(
-    error,
-    textIn((info as { readonly event: unknown }).event, "type"),
-  );
-}
-
 /** Calls a listener of the program, and passes on what it throws or rejects with. */
 export function callListener<Event>(
   listener: (event: Event) => unknown,
