@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { AnyStateMachine } from "xstate";
+import type { AnyStateMachine, StateValue } from "xstate";
 import type { Logic } from "./logic.ts";
 
 /** An action, guard or delay: inline, or the name of an implementation. */
@@ -155,4 +155,13 @@ export function nameOf(
 ): string | undefined {
   const { actors } = machine.implementations;
   return Object.keys(actors).find((name) => actors[name] === logic);
+}
+
+/** Formats a state value: dots lead to nested states, commas separate parallel ones. */
+export function stateText(value: StateValue): string {
+  if (typeof value === "string") return value;
+  return Object.entries(value).map(([state, inner]) => {
+    const text = stateText(inner!);
+    return text === "" ? state : `${state}.${text}`;
+  }).join(", ");
 }

@@ -163,10 +163,9 @@ export function logicOf(ref: AnyRef): Logic {
 }
 
 /** Advanced. The root of the actor's system. */
-export function rootOf(ref: AnyRef): AnyRef {
-  let root = ref;
-  for (const above of aboveOf(ref)) root = above;
-  return root;
+export function rootOf<Given extends AnyRef>(ref: Given): Given {
+  const parent = parentOf(ref);
+  return parent ? rootOf(parent as Given) : ref;
 }
 
 /** Advanced. The actor's parent; undefined for the root. */

@@ -8,7 +8,7 @@ import type { StateValue } from "xstate";
 import type { Receipt } from "../../ports/coordination.ts";
 import type { Step } from "../../ports/store.ts";
 import type { Ending } from "../../problems/detectors/operations.ts";
-import { stateText } from "../../statecharts/machine_nodes.ts";
+import { stateText } from "../../xstate/machine_nodes.ts";
 import type { AnyEvent } from "../../xstate/private_types.ts";
 import type { SentEvent } from "../format/message.ts";
 import { type Bookkeeping, historyText } from "../format/record.ts";

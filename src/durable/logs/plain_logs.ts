@@ -8,7 +8,7 @@ import { ENDLESS } from "../format/logs.ts";
 import { LogAccess } from "../store/log_access.ts";
 import { applyChanges, readPages, writeBatch } from "../store/log_rules.ts";
 import { MemoryLogs } from "../store/memory/memory_logs.ts";
-import { rootOf } from "../../statecharts/family.ts";
+import { rootOf } from "../../xstate/system.ts";
 import { clockOf } from "../../xstate/accessors.ts";
 import type { Ref } from "../../xstate/private_types.ts";
 import { ActorLogs } from "./actor_logs.ts";

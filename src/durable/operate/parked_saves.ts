@@ -6,7 +6,7 @@
  */
 import type { Append, DurableStore, StoredActor } from "../../ports/store.ts";
 import { type FailuresByKey, TRYING } from "../../statecharts/failures.ts";
-import { stateText } from "../../statecharts/machine_nodes.ts";
+import { stateText } from "../../xstate/machine_nodes.ts";
 import { isParked, isRetried, retried } from "../format/codes.ts";
 import { pagesOf } from "./census.ts";
 import { isSavedStamp, tidyingOf } from "./durable_parts.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { stateText } from "../../statecharts/machine_nodes.ts";
+import { stateText } from "../../xstate/machine_nodes.ts";
 import type { Bookkeeping, Recoveries } from "../format/record.ts";
 import type { Append, DurableStore, StoredActor } from "../../ports/store.ts";
 import { isParked, isRetried, retried } from "../format/codes.ts";

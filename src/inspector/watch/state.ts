@@ -7,11 +7,11 @@ import {
   type AnyRef,
   type AnyState,
   kindOf,
-  type Logic,
   logicOf,
   specsOf,
 } from "../../otp/mod.ts";
 import type { StateValue } from "./frame.ts";
+import { isMachine } from "../../xstate/machine_nodes.ts";
 
 export type MachineState = AnyState & {
   readonly value?: StateValue;
@@ -31,8 +31,4 @@ export function stateOf(
   // Without the children's input, which is large and shown with each child.
   const specs = specsOf(ref).map(({ input: _, ...spec }) => spec);
   return { value, context: { restarts, specs } };
-}
-
-function isMachine(logic: Logic): boolean {
-  return "root" in logic;
 }

@@ -10,21 +10,15 @@ import {
   type Transition,
   withPostpone,
 } from "./transition.ts";
+import type { MachineNode } from "../machine_nodes.ts";
 
 export interface Event {
   readonly type: string;
 }
 
-interface State {
-  readonly id: string;
-  readonly type: string;
-  readonly transitions: ReadonlyMap<string, readonly Transition[]>;
-  readonly states: Readonly<Record<string, State>>;
-}
-
 /** A `postpone` transition. `eventType` may end with a wildcard. */
 interface Use {
-  readonly state: State;
+  readonly state: MachineNode;
   readonly eventType: string;
   /** Set if XState selects only this transition for that type while the state is active, and runs no guard of the program. */
   readonly selected: readonly Transition[] | undefined;
@@ -36,7 +30,7 @@ export interface MachineSnapshot {
   /** The active states. */
   readonly _nodes: readonly unknown[];
   readonly machine: {
-    readonly root: State;
+    readonly root: MachineNode;
     getTransitionData(snapshot: object, event: Event): readonly Transition[];
   };
 }
@@ -59,17 +53,18 @@ const none: readonly Transition[] = [];
  * @throws {TypeError} If it uses that in a way that can't work.
  */
 export function postpones(logic: object): boolean {
-  const { root } = logic as { readonly root?: Partial<State> };
-  return root?.transitions !== undefined && usesIn(root as State).length > 0;
+  const { root } = logic as { readonly root?: Partial<MachineNode> };
+  return root?.transitions !== undefined &&
+    usesIn(root as MachineNode).length > 0;
 }
 
 /** Finds and checks the `postpone` transitions of a machine, once. */
-function usesIn(root: State): readonly Use[] {
+function usesIn(root: MachineNode): readonly Use[] {
   const found = known.get(root);
   if (found) return found;
   const uses: Use[] = [];
   // The machine's own map by ids would lack one of two states with the same id.
-  const visit = (state: State, isInParallel: boolean): void => {
+  const visit = (state: MachineNode, isInParallel: boolean): void => {
     for (const [eventType, transitions] of state.transitions) {
       for (const [at, transition] of transitions.map(asWritten).entries()) {
         if (!isPostpone(transition)) continue;
