@@ -7,17 +7,10 @@ import type { EventObject } from "xstate";
 import type { ActorHandle } from "../../api/actors.ts";
 import { Attached } from "../../xstate/attached.ts";
 
-const handles = new Attached<ActorHandle<EventObject>>("handle");
-
-/** Stores the handle of a started actor. */
-export function remember(self: object, handle: ActorHandle<EventObject>): void {
-  handles.set(self, handle);
-}
-
-/** The stored handle, if `self` has one. */
-export function remembered(self: object): ActorHandle<EventObject> | undefined {
-  return handles.get(self);
-}
+/** By the `self` of each actor that a node has started. */
+export const ownHandles: Attached<ActorHandle<EventObject>> = new Attached(
+  "handle",
+);
 
 /**
  * Returns the Rookery handle of the actor whose XState `self` you pass. An actor can use the handle to read its own
@@ -38,7 +31,7 @@ export function remembered(self: object): ActorHandle<EventObject> | undefined {
 export function actorOf<Event extends EventObject, State = unknown>(
   self: object,
 ): ActorHandle<Event, State> {
-  const handle = handles.get(self);
+  const handle = ownHandles.get(self);
   if (handle) return handle as unknown as ActorHandle<Event, State>;
   throw new TypeError("No node started this actor: it is a child of another");
 }
