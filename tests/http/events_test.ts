@@ -139,6 +139,24 @@ Deno.test("an idle stream sends comments to keep the connection open", async () 
   await reader.leave();
 });
 
+Deno.test("events that a stream leaves out don't delay its comments", async () => {
+  await using world = await RestWorld.start();
+  await world.overlay();
+  const path = "/v1/events?types=node_down";
+  const reader = await reading(world, path, { as: as.reader });
+  let text: string | undefined;
+  const read = reader.text().then((it) => text = it);
+  for (const quarantine_after of [11, 12, 13, 14]) {
+    await world.sim.advanceAsync(keepAliveMs / 3);
+    const settings = { ...office, quarantine_after };
+    await world.node.overlays.reconfigure("office", settings);
+  }
+  const seen = text;
+  await reader.leave();
+  await read;
+  assert.equal(seen, ": alive\n\n");
+});
+
 Deno.test("streams are limited for each token, and the error says the limit", async () => {
   await using world = await RestWorld.start();
   const owner = await world.overlay();

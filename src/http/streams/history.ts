@@ -1,5 +1,5 @@
 /**
- * A bounded history of events, streamed to readers as server-sent events . A reader that
+ * A bounded history of events, streamed to readers as server-sent events. A reader that
  * reconnects resumes after the last event it received.
  *
  * All readers share one history, and each reads at its own speed. A `gap` event tells a slow reader how many events it
@@ -8,10 +8,12 @@
  * @module
  */
 import {
+  aliveText,
   eventStream,
   eventText,
-  keptAlive,
+  keepAliveMs,
 } from "../../inspector/server/event_stream.ts";
+import { inTime } from "../../ports/in_time.ts";
 import type { Clock, Random } from "../../ports/world.ts";
 import { FairSlots } from "../../protocol/general/fair_slots.ts";
 import { Problem } from "../../protocol/problem_document.ts";
@@ -92,7 +94,6 @@ export class History<Event extends Kept> {
   #first = 1;
   #last = 0;
   #weight = 0;
-
   readonly #open = new Set<OpenStream>();
   #hasEnded = false;
 
@@ -166,7 +167,8 @@ export class History<Event extends Kept> {
     wants: (event: Event) => boolean,
     open: OpenStream,
   ): AsyncGenerator<string, void> {
-    for (; this.#open.has(open); text = "") {
+    const { clock } = this.#parts;
+    for (let sentAtMs = clock.nowMs(); this.#open.has(open); text = "") {
       if (place < open.last && place + 1 < this.#first) {
         text += eventText("gap", { missed: this.#first - 1 - place });
         place = this.#first - 1;
@@ -179,11 +181,14 @@ export class History<Event extends Kept> {
         text += `id: ${this.#epoch}-${place}\n` +
           eventText(event.type, this.#keeping.toJson(event));
       }
-      if (text !== "") yield text;
-      else if (this.#hasEnded || open.last !== Infinity) return;
-      else {
-        const woken = new Promise<void>((wake) => open.wake = wake);
-        yield* keptAlive(this.#parts.clock, woken);
+      if (text === "" && (this.#hasEnded || open.last !== Infinity)) return;
+      // Events that the reader doesn't want wake it too, and must not delay the comment.
+      const leftMs = sentAtMs + keepAliveMs - clock.nowMs();
+      if (text === "" && leftMs > 0) {
+        await inTime(clock, leftMs, new Promise<void>((it) => open.wake = it));
+      } else {
+        yield text || aliveText;
+        sentAtMs = clock.nowMs();
       }
     }
   }

@@ -3,11 +3,10 @@
  *
  * @module
  */
-import { inTime } from "../../ports/in_time.ts";
-import type { Clock } from "../../ports/world.ts";
 
 /** Interval of comments that keep an idle connection open, in ms. Proxies close it later than that. */
 export const keepAliveMs = 15_000;
+export const aliveText = ": alive\n\n";
 
 /** Takes each text only when the reader wants more. `over` is called at their end, and when the reader leaves. */
 export function eventStream(
@@ -42,14 +41,4 @@ export function eventStream(
 
 export function eventText(type: string, data: object): string {
   return `event: ${type}\ndata: ${JSON.stringify(data)}\n\n`;
-}
-
-/** Yields a comment from time to time, until it can return the result of `work`. */
-export async function* keptAlive<Value>(
-  clock: Clock,
-  work: Promise<Value>,
-): AsyncGenerator<string, Value> {
-  const isReady = work.then(() => true);
-  while (!await inTime(clock, keepAliveMs, isReady)) yield ": alive\n\n";
-  return await work;
 }

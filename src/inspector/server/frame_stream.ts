@@ -1,8 +1,9 @@
 /**
- * Streams frames to browsers as server-sent events . Each viewer gets the next frame after it has
+ * Streams frames to browsers as server-sent events. Each viewer gets the next frame after it has
  * read the one before, and an id with which it can change its options.
  * @module
  */
+import { inTime } from "../../ports/in_time.ts";
 import type { Clock, Random } from "../../ports/world.ts";
 import { FairSlots } from "../../protocol/general/fair_slots.ts";
 import { reasonOf } from "../../protocol/general/reason.ts";
@@ -10,7 +11,12 @@ import { hexOf } from "../../wire/built_ins.ts";
 import type { About } from "./about.ts";
 import type { ViewerOptions } from "../watch/frame.ts";
 import type { InspectorSource, Viewing } from "../watch/source.ts";
-import { eventStream, eventText, keptAlive } from "./event_stream.ts";
+import {
+  aliveText,
+  eventStream,
+  eventText,
+  keepAliveMs,
+} from "./event_stream.ts";
 
 /** Most open streams: enough for a team with several windows each. */
 export const viewersMax = 64;
@@ -106,10 +112,13 @@ export class FrameStreams {
     use: Use,
   ): AsyncGenerator<string, void> {
     yield `retry: ${retryMs}\n\n${eventText("hello", { viewer: id })}`;
+    const { clock } = this.#parts;
     let reason = "";
     try {
       while (true) {
-        const frame = yield* keptAlive(this.#parts.clock, viewing.next());
+        const next = viewing.next(), isReady = next.then(() => true);
+        while (!await inTime(clock, keepAliveMs, isReady)) yield aliveText;
+        const frame = await next;
         if (frame === undefined) break;
         yield `event: frame\ndata: ${frame}\n\n`;
       }
