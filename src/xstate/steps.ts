@@ -88,10 +88,8 @@ function step(actor: Actor, event: AnyEvent): void {
     if (status !== before.status && actor._parent) {
       // A promise that was only stopped runs on, and may still answer.
       const isSettled = status !== "stopped" && !("root" in actor.logic);
-      hooks.reviewReplies?.(
-        actor,
-        isSettled ? [context, actor.options.input] : context,
-      );
+      const input = isSettled ? actor.options.input : undefined;
+      if (context || input) hooks.reviewReplies?.(actor, [context, input]);
     }
   } finally {
     stepping.ref = outer;

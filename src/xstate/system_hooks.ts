@@ -155,7 +155,9 @@ function _register(this: System, sessionId: string, ref: Ref): string {
 function _unregister(this: System, ref: Ref): void {
   const { base, ids, runner, tree } = this[HOOKS];
   ids?.delete(ref);
-  base._unregister(ref);
+  // XState knows an actor that has started in a tree only by its system id; see `_register`.
+  const isUnknown = tree && ref.systemId === undefined && findState(ref)?.path;
+  if (!isUnknown) base._unregister(ref);
   // `stopChild` calls this early, to free the system id. The child still receives its parent's last event.
   if (ref._processingStatus === running) return;
   runner?.ended?.(ref);
