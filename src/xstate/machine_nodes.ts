@@ -55,7 +55,7 @@ export interface BuiltIn {
   readonly isLate?: boolean;
 }
 
-interface Indexed {
+export interface Indexed {
   readonly idMap?: ReadonlyMap<string, MachineNode>;
 }
 
