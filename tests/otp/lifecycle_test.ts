@@ -6,13 +6,15 @@ import {
   lifecycle,
   type LifecycleEvent,
   type LifecycleNotification,
-  routineEventsMax,
   startChild,
   startTree,
   supervisor,
-  troubleEventsMax,
 } from "../../src/otp/mod.ts";
 import { causes, startWorkers, Trace } from "./traces.ts";
+import {
+  routineEventsMax,
+  troubleEventsMax,
+} from "../../src/xstate/lifecycle.ts";
 
 const nobody = {} as AnyRef;
 const routine: LifecycleNotification = { type: "started", path: "a" };

@@ -8,13 +8,12 @@ import {
   membersOf,
   pathOf,
   pool,
-  type PoolSpec,
-  type PoolState,
   startTree,
   supervisor,
 } from "../../src/otp/mod.ts";
 import { VirtualClock } from "../../src/sim/clock.ts";
 import { causes, endOf, Trace } from "./traces.ts";
+import type { PoolSpec, PoolState } from "../../src/otp/pool.ts";
 
 type MemberEvent = { type: "boom" | "finish" | "ping" | "speak" };
 

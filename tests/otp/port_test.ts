@@ -4,11 +4,11 @@ import {
   type AnyRef,
   fromPort,
   type Logic,
-  type PortScope,
   startTree,
   supervisor,
 } from "../../src/otp/mod.ts";
 import { endOf } from "./traces.ts";
+import type { PortScope } from "../../src/otp/port.ts";
 
 type Told = { type: "tell" | "boom" | "poison" };
 type Up = { type: "opened" | "heard" | "hurt" };

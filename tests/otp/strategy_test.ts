@@ -1,14 +1,16 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import {
-  affected,
-  type Ending,
   intensityDefault,
   isRestarted,
-  recordRestart,
   type Restart,
   type Strategy,
 } from "../../src/otp/mod.ts";
+import {
+  affected,
+  type Ending,
+  recordRestart,
+} from "../../src/otp/strategy.ts";
 
 const abc = ["a", "b", "c"];
 

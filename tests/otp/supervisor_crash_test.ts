@@ -14,9 +14,9 @@ import {
   startChild,
   stopChild,
   supervisor,
-  terminate,
 } from "../../src/otp/mod.ts";
 import { causes, endOf, startWorkers, Trace } from "./traces.ts";
+import { terminate } from "../../src/xstate/system.ts";
 
 const boom = () => {
   throw new Error("boom");

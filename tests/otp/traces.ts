@@ -9,10 +9,10 @@ import {
   startTree,
   type Strategy,
   supervisor,
-  type SupervisorSpec,
   type Tree,
 } from "../../src/otp/mod.ts";
 import { VirtualClock } from "../../src/sim/clock.ts";
+import type { SupervisorSpec } from "../../src/otp/supervisor.ts";
 
 type TracedEvent = { readonly type: "boom" | "ping" };
 

@@ -26,8 +26,8 @@ import {
   startTree,
   supervisor,
   type Tree,
-  type TreeClock,
 } from "../../../src/otp/mod.ts";
+import type { TreeClock } from "../../../src/otp/tree.ts";
 
 /** A lamp that crashes on the event `hit`. */
 const lamp: Logic = createMachine({
