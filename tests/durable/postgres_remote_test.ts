@@ -125,6 +125,7 @@ Deno.test(
     );
     await check(server, [
       [encrypted, remote],
+      [encrypted, { connectionString: remote, ssl: true }],
       [/^hidden .*Cannot use PostgreSQL/, remote.replace("0.5", "0.6")],
     ], { env: { DENO_CERT: file, NODE_EXTRA_CA_CERTS: file } });
     await check(server, [

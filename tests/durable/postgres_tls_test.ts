@@ -27,12 +27,10 @@ async function warningsOfPool(options: object): Promise<string> {
 }
 
 const none = /^$/;
-const onDeno = (warning: RegExp): RegExp =>
-  "Deno" in globalThis ? warning : none;
 
 Deno.test({
   name:
-    "a store opens with each kind of certificate that the runtime can verify, and warns of a pool on Deno",
+    "a store opens with each kind of certificate that the runtime can verify, and refuses a pool with an authority on Deno",
   ignore: needs("postgres", "openssl"),
 }, async () => {
   await using server = await PostgresServer.start();
@@ -59,7 +57,9 @@ Deno.test({
     ssl: { ca: [Buffer.from(ca)] },
   }];
   for (const options of pools) {
-    assert.match(await warningsOfPool(options), onDeno(/URL.*DENO_CERT/));
+    const opened = warningsOfPool(options);
+    if ("Deno" in globalThis) await assert.rejects(opened, /URL.*DENO_CERT/);
+    else assert.match(await opened, none);
   }
 
   for (const text of ["", "not PEM", root.cert.replace(/\n.{8}/, "\n")]) {
