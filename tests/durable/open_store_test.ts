@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
+import { startNode } from "rookery";
 import { MemoryStore } from "../../src/durable/store/memory/memory_store.ts";
 import { openStore, placeOf } from "../../src/durable/store/open_store.ts";
+import { PostgresStore } from "../../src/durable/store/postgres/postgres_store.ts";
 import { SqliteStore } from "../../src/durable/store/sqlite/sqlite_store.ts";
 import { resolveSettings } from "../../src/protocol/settings/node.ts";
 import { ran } from "../cli/client_world.ts";
@@ -279,7 +281,7 @@ Deno.test("no error about a mistyped store has its password", async () => {
   await assert.rejects(new SqliteStore(texts[0]!).open(), isSilent);
 });
 
-Deno.test("a subclass that changes states but no other text gets a warning", async () => {
+Deno.test("a subclass that changes states but no other text is refused", async () => {
   class Counting extends SqliteStore {
     override append: SqliteStore["append"] = (batch) => super.append(batch);
   }
@@ -292,11 +294,21 @@ Deno.test("a subclass that changes states but no other text gets a warning", asy
     sealText = encodeURI;
     unsealText = decodeURI;
   }
-  for (const Store of [Counting, Encrypting, Sealing]) {
+  for (const Store of [Counting, Sealing]) {
     await using store = await openStore(new Store(":memory:"));
-    assert.match(
-      `${store.openWarnings}`,
-      Store === Encrypting ? /stored apart from states/ : /^$/,
+    assert.deepEqual(store.openWarnings, []);
+  }
+  class EncryptingPostgres extends PostgresStore {
+    override append: PostgresStore["append"] = (batch) => super.append(batch);
+    override load: PostgresStore["load"] = (id) => super.load(id);
+  }
+  const url = `postgresql://me@127.0.0.1:${freePort()}/orders`;
+  for (
+    const store of [new Encrypting(":memory:"), new EncryptingPostgres(url)]
+  ) {
+    await assert.rejects(
+      startNode({ topologies: {}, warnings: false, durable: { store } }),
+      /plain text\. Add the methods sealText and unsealText/,
     );
   }
 });

@@ -51,13 +51,13 @@ export function abilitiesOf(
   };
 }
 
-/** Notices a subclass that seems to encrypt states, and nothing else. */
-export function sealWarnings(
+/** @throws {TypeError} If a subclass seems to encrypt states, and nothing else. */
+export function refuseUnsealed(
   store: DurableStore & { readonly [MAKE]: Make },
-): readonly string[] {
+): void {
   const { hasOwnLoad, hasOwnAppend } = store[MAKE];
-  if (hasOwnLoad || hasOwnAppend || store.sealText) return [];
-  return [
-    "This store overrides load and append, but replies and events are stored apart from states. To encrypt them too, add the methods sealText and unsealText",
-  ];
+  if (hasOwnLoad || hasOwnAppend || store.sealText) return;
+  throw new TypeError(
+    "This store overrides load and append, but replies and events are stored apart from states, and would be plain text. Add the methods sealText and unsealText. If the store encrypts nothing, let them return their argument",
+  );
 }

@@ -109,6 +109,9 @@ Deno.test("saved actors keep their state in PostgreSQL", {
 Deno.test("saved actors keep their state in a store that encrypts it", () =>
   inFolder(async (file) => {
     class Encrypting extends SqliteStore {
+      sealText = (text: string) => btoa(encodeURIComponent(text));
+      unsealText = (text: string) => decodeURIComponent(atob(text));
+
       override async load(id: string) {
         const row = await super.load(id);
         return row && { ...row, state: decodeURIComponent(atob(row.state)) };
