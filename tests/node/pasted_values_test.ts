@@ -1,16 +1,16 @@
-// Values from other systems that Rookery accepts, but reads differently. Each gets one warning, and correct ones get none.
+// Values from other systems that Rookery would read differently. Each is refused or gets a warning, unlike correct ones.
 import assert from "node:assert/strict";
 import { createMachine } from "xstate";
 import { type NodeEvent, problemsOf, startNode } from "../../mod.ts";
 import { MemoryStore, now } from "../../src/durable/mod.ts";
 import { simulation } from "../../src/sim/mod.ts";
 
-async function setUp() {
+async function setUp(store = new MemoryStore()) {
   const sim = simulation({ seed: 1, startMs: Date.parse("2027-07-01T02:00Z") });
   const settings = {
     topologies: {},
     warnings: false,
-    durable: { store: new MemoryStore() },
+    durable: { store },
   };
   const node = await sim.settle(startNode(settings, sim.host("10.0.0.1")));
   const warnings: string[] = [], runs: string[] = [];
@@ -35,33 +35,43 @@ async function setUp() {
   };
 }
 
-Deno.test("a pattern of AWS and a misleading zone each warn once", async () => {
+Deno.test("a pattern of AWS and a misleading zone are refused", async () => {
   await using world = await setUp();
   for (
     const [cron, zone, text] of [
-      ["0 12 * * ? *", "UTC", '"0 12 * * ? *" has the form of AWS'],
-      [" */5  10 ? * 2 *", "UTC", "has the form of AWS"],
-      ["0 9 * * *", "BST", '"BST" means Bangladesh'],
-      ["0 9 * * *", "est", "UTC-5 even in summer"],
+      ["0 12 * * ? *", "UTC", /"0 12 \* \* \? \*" has the form of AWS/],
+      [" */5  10 ? * 2 *", "UTC", /has the form of AWS/],
+      ["0 9 * * *", "BST", /zone "BST".*Use a name such as/],
+      ["0 9 * * *", "est", /zone "est".*Use a name such as/],
     ] as const
-  ) {
-    // Bun refuses this zone.
-    if (zone === "BST" && "Bun" in globalThis) continue;
-    for (const key of "aab") await world.schedule(cron, zone, key);
-    assert.deepEqual(
-      world.warnings.splice(0).map((each) => each.includes(text)),
-      [true],
-      text,
-    );
-  }
+  ) await assert.rejects(world.schedule(cron, zone), text);
+  assert.equal(await world.sim.settle(world.node.count("report")), 0);
 });
 
-Deno.test("a schedule with a warning runs as it is read", async () => {
-  await using world = await setUp();
-  await world.schedule("0 12 * * ? *", "UTC", "a");
-  await world.schedule("0 22 * * *", "EST", "b");
+Deno.test("such schedules go on running if they are stored already", async () => {
+  // It stores them as 0.13.0 did.
+  class Earlier extends MemoryStore {
+    override append: MemoryStore["append"] = (batch) =>
+      super.append(batch.map((append) => ({
+        ...append,
+        state: append.state.replace("0 12 * * * *", "0 12 * * ? *")
+          .replace("Etc/GMT+5", "EST"),
+      })));
+  }
+  const store = new Earlier();
+  {
+    await using earlier = await setUp(store);
+    await earlier.schedule("0 12 * * * *", "UTC", "a");
+    await earlier.schedule("0 22 * * *", "Etc/GMT+5", "b");
+  }
+  await using world = await setUp(store);
   await world.sim.advanceAsync(75 * 60_000);
   assert.deepEqual(world.runs, ["02:12", "03:00", "03:12"]);
+  for (const [key, kept] of [["a", /\? \* UTC/], ["b", /EST/]] as const) {
+    const all = world.node.actor("report", key).schedules();
+    const { cron, zone } = (await world.sim.settle(all))[0]!;
+    assert.match(`${cron} ${zone}`, kept);
+  }
 });
 
 Deno.test("correct schedules, and a URL in a context, cause no warning", async () => {
