@@ -537,8 +537,8 @@ Deno.test("a parent without room for an output or its error is parked, and gets 
   assert.equal((await sim.settle(all.waiting())).for, "event");
 });
 
-Deno.test("host warns of snapshots that a durable child doesn't send", async () => {
-  const { node, reported } = await new Fleet().start();
+Deno.test("host refuses to wait for snapshots that a durable child doesn't send", async () => {
+  const { node } = await new Fleet().start();
   const child = fromDurable("child"), onSnapshot = { actions: () => {} };
   const plain = createMachine({});
   const watch = spawnChild("child", { syncSnapshot: true });
@@ -557,12 +557,11 @@ Deno.test("host warns of snapshots that a durable child doesn't send", async () 
     }],
   ];
   for (const [at, [config, actors, expected]] of machines.entries()) {
-    const before = reported("store_warning").length;
     const parts = { actors, actions: { watch } };
-    node.host(`m${at}`, createMachine(config as never, parts as never));
-    const warnings = reported("store_warning").slice(before);
-    assert.equal(warnings.length, expected ? 1 : 0, `machine ${at}`);
-    if (expected) assert.match(JSON.stringify(warnings), expected);
+    const host = () =>
+      node.host(`m${at}`, createMachine(config as never, parts as never));
+    if (expected) assert.throws(host, expected, `machine ${at}`);
+    else host();
   }
 });
 

@@ -19,13 +19,13 @@ import type { Logic } from "../xstate/private_types.ts";
 const SNAPSHOT = "xstate.snapshot.";
 
 const advice =
-  "Pass the parent's `self` in the input, and let the child send events to it";
+  "Remove that, pass the parent's `self` in the input, and let the child send events to it";
 
-/** Lists the warnings for a machine and its ordinary child machines, each with its place. */
-export function childWarningsOf(root: AnyStateMachine): readonly string[] {
+/** Lists the problems of a machine and its ordinary child machines, each with its place. */
+export function childProblemsOf(root: AnyStateMachine): readonly string[] {
   return machinesIn(root).flatMap((machine) => {
     const nodes = nodesOf(machine), types = childTypesOf(machine);
-    const own = nodes.flatMap((node) => warningsIn(machine, node));
+    const own = nodes.flatMap((node) => problemsIn(machine, node));
     // What `enqueueActions` or `assign` spawns can't be seen, but it is durable if the machine has nothing else to spawn.
     const spawnsOnlyChildren = types.length > 0 && !types.includes(undefined);
     if (own.length > 0 || !spawnsOnlyChildren) return own;
@@ -49,11 +49,11 @@ function childTypesOf(machine: AnyStateMachine): (string | undefined)[] {
   return childLogicsOf(machine).map(([, logic]) => childTypeOf({ logic }));
 }
 
-function warningsIn(
+function problemsIn(
   machine: AnyStateMachine,
   node: MachineNode,
 ): readonly string[] {
-  const warn = (option: string, src: unknown): readonly string[] => {
+  const check = (option: string, src: unknown): readonly string[] => {
     const logic = typeof src === "string"
       ? logicOf(machine, src)
       : src as Logic;
@@ -64,11 +64,11 @@ function warningsIn(
   };
   return [
     ...node.invoke.flatMap(({ src, onSnapshot }) =>
-      onSnapshot ? warn("onSnapshot", src) : []
+      onSnapshot ? check("onSnapshot", src) : []
     ),
     ...actionsOf(node).flatMap((action) => {
       const { syncSnapshot, src } = builtInOf(machine, action);
-      return syncSnapshot ? warn("syncSnapshot", src) : [];
+      return syncSnapshot ? check("syncSnapshot", src) : [];
     }),
   ];
 }
