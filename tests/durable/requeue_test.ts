@@ -78,13 +78,20 @@ Deno.test("a queue whose functions work again gets no warning", async () => {
   assert.deepEqual([shop.ran, shop.reported("store_warning")], [["mail"], []]);
 });
 
-Deno.test("retries of steps that pass a rate get one warning", async () => {
-  await using shop = failingShop();
+Deno.test("a rate for a function with steps needs a choice of requeue", async () => {
   const rate = { count: 5, perMs: 1_000 };
-  await createAll(shop, await shop.open({ ...slow, rate }), 3, 5_000);
-  const [warning, other] = shop.reported("store_warning");
-  assert.match(warning!, /doesn't apply its rate/);
-  assert.equal(other, undefined);
+  for (const limit of [{ rate }, { perKey: { key: () => "a", rate } }]) {
+    await using shop = failingShop();
+    await assert.rejects(
+      shop.open({ ...slow, ...limit }),
+      /work\.ship\.requeue: .*retries of steps.*true.*false/,
+    );
+  }
+  await using shop = failingShop();
+  const node = await shop.open({ ...slow, rate, requeue: false });
+  await createAll(shop, node, 3, 5_000);
+  assert.equal(shop.ran.filter((name) => name === "pay").length, 3);
+  assert.deepEqual(shop.reported("store_warning"), []);
 });
 
 Deno.test("requeued attempts obey the rate, however short their backoff and however long their replay", async () => {

@@ -170,7 +170,9 @@ export function hostSite(
   node.host("job0", job(fromPromise(around.service)), {
     work: { work },
   });
-  node.host("steps0", job(steps), { work: { work } });
+  node.host("steps0", job(steps), {
+    work: { work: { ...work, requeue: false } },
+  });
   node.host(
     "memory0",
     createMachine({
