@@ -28,6 +28,7 @@ function rig() {
     find: () => undefined,
     delete: () => deletion.promise,
     holderOf: () => undefined,
+    isCrowded: () => false,
   }));
   const send = (id: number, kind: Kind = Kind.SEND) => {
     const to = `${headText(1, id > 1 ? 1 : 0, kind)}room/1`;
