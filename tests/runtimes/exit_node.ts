@@ -9,6 +9,8 @@ import process from "node:process";
 import { setImmediate } from "node:timers";
 import { createMachine } from "xstate";
 import { type NodeEvent, startNode } from "../../mod.ts";
+import { markHarmless } from "../../src/ports/rejections.ts";
+import { uncaughtCount } from "../../src/ports/uncaught.ts";
 
 const [epmdPort, name = "", transport, ...steps] = process.argv.slice(2);
 let count = 0;
@@ -42,6 +44,7 @@ if (isHost) {
   await node.connect(`${transport}@127.0.0.1`);
   const actor = node.actor("counter");
   await actor.snapshot();
+  const harmless = new Error("harmless");
   const actions: Record<string, () => unknown> = {
     microtask: () => {},
     tick: () => new Promise((done) => process.nextTick(done)),
@@ -54,6 +57,19 @@ if (isHost) {
         })
       ),
     reject: () => Promise.reject(new Error("crash")),
+    // Durable actors add these listeners.
+    durable() {
+      uncaughtCount();
+      markHarmless(harmless);
+    },
+    harmless: () => void Promise.reject(harmless),
+    handled() {
+      addEventListener("error", (event) => event.preventDefault());
+      queueMicrotask(() => {
+        throw new Error("handled");
+      });
+    },
+    ask: () => actor.snapshot(),
   };
   for (const step of steps) {
     if (step in actions) await actions[step]!();

@@ -24,6 +24,13 @@ const scripts = [
   tooLarge,
 ];
 
+/** Deno has no event for an exit after an error, so its listeners must show whether the process goes on. */
+const denoScripts = [
+  "durable 10 tick 100000 tick 10 reject",
+  "durable 10 tick 100000 tick 10 throw",
+  "durable 100000 harmless ask 100000 handled ask 10",
+];
+
 Deno.test({
   name: "events that are sent just before an exit arrive, or the script warns",
   ignore: needs("node22", "bun"),
@@ -43,7 +50,8 @@ Deno.test({
     await host.waitFor(/^ready$/);
     for (const runtime of ["deno", "node22", "bun"]) {
       await t.step(`${runtime}, ${transport}`, async () => {
-        for (const [at, script] of scripts.entries()) {
+        const all = runtime === "deno" ? scripts.concat(denoScripts) : scripts;
+        for (const [at, script] of all.entries()) {
           if (runtime === "bun" && script.endsWith("throw")) continue;
           // Plain text is written at once, however the script ends.
           if (transport === "plain" && at > 0 && script !== tooLarge) continue;

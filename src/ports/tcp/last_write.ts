@@ -10,7 +10,7 @@
 import { Socket } from "node:net";
 import { concat } from "../../wire/bytes.ts";
 import { afterMicrotasks } from "../async_context.ts";
-import { errorEvents } from "../at_exit.ts";
+import { letsPass } from "../rejections.ts";
 
 /** Node's and Bun's handle of a socket. */
 interface Handle {
@@ -63,13 +63,17 @@ export function whenTlsMayWrite(
   else socket.write(NOTHING, (error) => error || write());
 }
 
-/** Whether Deno's process may survive an uncaught error, because not only `atExit` listens for those. */
-export function mayHandleErrors(): boolean {
-  return errorEvents.some((type) =>
-    Socket.getEventListeners(globalThis, type).length > 1
-  ) ||
-    process.listenerCount("uncaughtException") > 0 ||
-    process.listenerCount("unhandledRejection") > 0;
+/** Whether Deno's process may survive an uncaught error, because a listener of the program may handle it. */
+export function mayHandle(error: Event): boolean {
+  const has = (name: string): boolean => process.listenerCount(name) > 0;
+  const isRejection = "reason" in error;
+  // Besides the listener of `atExit`, durable actors add one that only watches.
+  const isWatched = isRejection
+    ? letsPass(error.reason)
+    : has("uncaughtExceptionMonitor");
+  const { length } = Socket.getEventListeners(globalThis, error.type);
+  return length > (isWatched ? 2 : 1) || has("uncaughtException") ||
+    isRejection && has("unhandledRejection");
 }
 
 /** A TLS socket must have at most one unconfirmed write. It is of no other use afterwards. */
