@@ -307,22 +307,12 @@ Deno.test("refused origins don't crowd other errors out of the log", async () =>
   );
 });
 
-Deno.test("a view fails if it has a field of its own that the client's snapshot would replace", async () => {
-  for (const name of ["status", "possibleEvents", "can", "matches", "hasTag"]) {
-    await using world = await served({}, { view: () => ({ [name]: "paid" }) });
-    await assert.rejects(
-      world.settle(world.client().actor("account", "1").snapshot()),
-      { code: "internal" },
-    );
-    assert.match(String(world.errors[0]), RegExp(`named ${name}, .* Rename`));
-  }
-});
-
-Deno.test("a view may pass on the snapshot's own status and methods", async () => {
+Deno.test("a view with a reserved name still serves its other fields", async () => {
   await using world = await served({}, {
-    view: ({ status, can }) => ({ status, can, matches: undefined }),
+    view: () => ({ total: 1, status: "paid" }),
   });
   const actor = world.client().actor("account", "1");
-  assert.equal((await world.settle(actor.snapshot())).status, "active");
+  const shown = await world.settle(actor.snapshot());
+  assert.deepEqual({ ...shown }, { ...shown, total: 1, status: "active" });
   assert.deepEqual(world.errors, []);
 });

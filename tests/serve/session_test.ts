@@ -259,14 +259,22 @@ Deno.test("metrics count connections by transport and state, also while their ha
   assert.equal(all()["socket open"], 0);
 });
 
-Deno.test("the server warns once of a user at streamsPerCaller", async () => {
-  await using world = await room({ identify, limits: { streamsPerCaller: 2 } });
+Deno.test("the server warns once of a user at streamsPerCaller, and of a reserved name in a view", async () => {
+  await using world = await room(
+    { identify, limits: { streamsPerCaller: 2 } },
+    {
+      view: ({ status }: any) => ({ status, matches: [] }),
+    },
+  );
   const warnings = warningsOf(world);
   for (const _ of numbers(4)) {
     await world.sim.settle(post(world, "ann", "stream", stream));
   }
-  assert.equal(warnings.length, 1);
-  assert.match(warnings[0]!, /limits.streamsPerCaller/);
+  assert.equal(warnings.length, 2);
+  assert.match(
+    warnings.join(),
+    /room returns a field named matches.*limits.streamsPerCaller/,
+  );
 });
 
 Deno.test("the server warns once that it refuses streams", async () => {
