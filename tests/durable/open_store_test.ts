@@ -308,7 +308,7 @@ Deno.test("a subclass that changes states but no other text is refused", async (
   ) {
     await assert.rejects(
       startNode({ topologies: {}, warnings: false, durable: { store } }),
-      /plain text\. Add the methods sealText and unsealText/,
+      /plain text\. Add the methods sealText and unsealText\. Texts that are stored already stay plain/,
     );
   }
 });

@@ -58,6 +58,6 @@ export function refuseUnsealed(
   const { hasOwnLoad, hasOwnAppend } = store[MAKE];
   if (hasOwnLoad || hasOwnAppend || store.sealText) return;
   throw new TypeError(
-    "This store overrides load and append, but replies and events are stored apart from states, and would be plain text. Add the methods sealText and unsealText. If the store encrypts nothing, let them return their argument",
+    "This store overrides load and append, but replies and events are stored apart from states, and would be plain text. Add the methods sealText and unsealText. Texts that are stored already stay plain, so mark what you seal, and let unsealText return other texts unchanged. If the store encrypts nothing, let them return their argument",
   );
 }
