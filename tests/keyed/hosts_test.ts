@@ -118,7 +118,7 @@ Deno.test("a key remembers a limited number of requests and senders", () => {
     { length: RECEIPTS_MAX + 1 },
     (_, n) => begun(receipts, `${n}`),
   );
-  for (let n = 0; n <= SENDERS_MAX; n++) receipts.isNew(`${n}`, 5);
+  for (let n = 0; n <= SENDERS_MAX; n++) receipts.senders.isNew(`${n}`, 5);
   receipts.end(requests[0]!, "snapshot", 0);
   receipts.end(requests[1]!, [3, "7"], 0);
   const moved = new Receipts(receipts.packed());
@@ -127,8 +127,8 @@ Deno.test("a key remembers a limited number of requests and senders", () => {
     "7",
   ], [4, '"stopped",null']]);
   assert.deepEqual([
-    moved.isNew("1", 5),
-    moved.isNew("1", 6),
-    moved.isNew("0", 5),
+    moved.senders.isNew("1", 5),
+    moved.senders.isNew("1", 6),
+    moved.senders.isNew("0", 5),
   ], [false, true, true]);
 });
