@@ -8,17 +8,6 @@
  */
 import type { Pid } from "../../wire/etf/identifiers.ts";
 
-/** The members of a group by their nodes. */
-export function byNode(members: readonly Pid[]): Map<string, Pid[]> {
-  const nodes = new Map<string, Pid[]>();
-  for (const pid of members) {
-    const known = nodes.get(pid.node);
-    if (known) known.push(pid);
-    else nodes.set(pid.node, [pid]);
-  }
-  return nodes;
-}
-
 /** The address of these members of one node, as JSON. */
 export function broadcastAddress(
   group: string,

@@ -36,22 +36,13 @@ export function listened(
   return { last: 0, events: [], ...log, untilMs: nowMs + LISTEN_MS };
 }
 
-export function withEvent(
-  log: EmittedLog,
-  event: object,
-  nowMs: number,
-  references: References,
-): EmittedLog {
-  return withEntry(log, entryOf(log, event, nowMs, references, CHARS_MAX));
-}
-
 /** Returns an event as a log has it; undefined if nobody listens any more. */
 export function entryOf(
   log: EmittedLog,
   event: object,
   nowMs: number,
   references: References,
-  charsMax: number,
+  charsMax: number = CHARS_MAX,
 ): Entry | undefined {
   if (nowMs > log.untilMs) return undefined;
   try {

@@ -112,26 +112,24 @@ export class WaitingRoom {
 
   /** Ends messages that have timed out. */
   sweep(nowMs: number): void {
-    for (const [key, queue] of this.#queues) {
-      const late = [...queue.items].filter(({ deadlineMs }) =>
-        deadlineMs <= nowMs
-      );
-      for (const item of late) this.#take(key, queue, item);
-      this.#tidy(key, queue);
-      for (const item of late) {
-        const nodes = this.#namesakes(item.wanted);
-        item.fail(nodes ? "ambiguous" : "noproc", nodes);
-      }
+    for (const item of this.#takeUntil(nowMs)) {
+      const nodes = this.#namesakes(item.wanted);
+      item.fail(nodes ? "ambiguous" : "noproc", nodes);
     }
   }
 
   /** Ends all messages. */
   close(): void {
+    for (const item of this.#takeUntil(Infinity)) item.fail("closed");
+  }
+
+  /** Removes and yields the messages whose deadline is no later than `atMs`. */
+  *#takeUntil(atMs: number): Generator<Waiting, void, void> {
     for (const [key, queue] of this.#queues) {
-      const items = [...queue.items];
-      for (const item of items) this.#take(key, queue, item);
+      const late = [...queue.items].filter((item) => item.deadlineMs <= atMs);
+      for (const item of late) this.#take(key, queue, item);
       this.#tidy(key, queue);
-      for (const item of items) item.fail("closed");
+      yield* late;
     }
   }
 
