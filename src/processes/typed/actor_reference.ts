@@ -91,6 +91,13 @@ export class ActorReference extends SendTarget {
   }
 }
 
+/** Gives a reference from `refTo` the node of these references. Returns any other target as it is. */
+export function boundTo(references: References, target: object): object {
+  return target instanceof ActorReference && !target.hasNode
+    ? references.read(references.write(target)) as object
+    : target;
+}
+
 /** Returns `read`, such that it gives the same object for an address as long as anybody has that. */
 export function sameEachTime(read: References["read"]): References["read"] {
   const known = new Map<string, WeakRef<object>>();

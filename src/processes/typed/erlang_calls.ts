@@ -13,7 +13,10 @@ import {
 import { type AnyTermType, t } from "../../protocol/erlang/term_type.ts";
 import type { MessagingHost } from "../../protocol/messaging/messaging_host.ts";
 import { reasonOf } from "../../protocol/general/reason.ts";
-import { reasonTerm } from "../../protocol/messaging/erlang_messages.ts";
+import {
+  errorTerm,
+  reasonTerm,
+} from "../../protocol/messaging/erlang_messages.ts";
 import { Atom, type Encodable, type Term, Tuple } from "../../wire/etf/mod.ts";
 import type { ObservableHandle } from "./observable_handle.ts";
 
@@ -72,21 +75,11 @@ export class ErlangCalls implements EventReader {
       if (!reply) return new Atom("ok");
       return isReply ? reply.write(value) : errorTerm(new Atom("no_reply"));
     } catch (error) {
-      if (!isCall) {
-        this.#dropped(
-          `${this.#type}/${key}`,
-          event.type,
-          "error",
-          reasonOf(error),
-        );
-      }
+      const to = `${this.#type}/${key}`;
+      if (!isCall) this.#dropped(to, event.type, "error", reasonOf(error));
       return errorTerm(
         error instanceof ActorError ? new Atom(error.code) : reasonTerm(error),
       );
     }
   }
-}
-
-function errorTerm(why: Encodable): Encodable {
-  return new Tuple<Encodable>([new Atom("error"), why]);
 }
