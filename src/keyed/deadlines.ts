@@ -17,12 +17,15 @@ const PATIENCE = 0.8, CONFIRMING = 0.9;
 /** Limit of the time for which a copy is paused, in ms. It must stay well below the time limit of calls. */
 const PAUSED_MS_MAX = 2_000;
 
-export interface DeadlinesParts {
+export interface DrainLimit {
+  readonly drainMs: number;
+  /** Whether the settings leave `drain_ms` out, so that the drain lasts for as long as it makes progress. */
+  readonly isDrainDefault: boolean;
+}
+
+export interface DeadlinesParts extends DrainLimit {
   readonly node: string;
   readonly hosts: Pick<Hosts, "isStopping">;
-  readonly drainMs: number;
-  /** Whether the drain lasts for as long as it makes progress. */
-  readonly isDrainDefault: boolean;
 }
 
 export class Deadlines {
