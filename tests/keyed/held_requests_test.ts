@@ -1,7 +1,11 @@
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
 import { HELD_MAX } from "../../src/protocol/messaging/held_requests.ts";
-import { KeyedPeer, type Refusal } from "../../src/protocol/messaging/keyed.ts";
+import {
+  type HostOfKeys,
+  KeyedPeer,
+  type Refusal,
+} from "../../src/protocol/messaging/keyed.ts";
 import { headText, Kind } from "../../src/protocol/messaging/keyed_address.ts";
 import { Subject } from "../../src/protocol/messaging/outcome.ts";
 
@@ -19,17 +23,19 @@ function rig() {
     return () => void waiting.delete(resume);
   };
   let isLoaded = false;
-  const peer = new KeyedPeer({} as any, (text) => {
-    const [, id, code] = JSON.parse(text);
-    answers.push(`${id} ${code ?? "ok"}`);
-  }, () => ({
+  const keys: HostOfKeys = {
     admit: () =>
       isLoaded ? recipient : { code: "noproc", holder: undefined, wait },
-    find: () => undefined,
+    watch: () => undefined,
     delete: () => deletion.promise,
     holderOf: () => undefined,
-    isCrowded: () => false,
-  }));
+    copies: { isCrowded: () => false },
+  };
+  const host: any = { keyed: () => keys };
+  const peer = new KeyedPeer(host, (text) => {
+    const [, id, code] = JSON.parse(text);
+    answers.push(`${id} ${code ?? "ok"}`);
+  }, "b");
   const send = (id: number, kind: Kind = Kind.SEND) => {
     const to = `${headText(1, id > 1 ? 1 : 0, kind)}room/1`;
     peer.receive([Subject.EVENT, id, to, { type: "add", id }], false);
