@@ -24,9 +24,8 @@ const lookupMs = 1_000;
 
 /** What the search needs from the host of one type. */
 export interface SearchingHost {
-  /** Whether it has heard from all other hosts that it knows of. */
-  readonly isOpen: boolean;
-  readonly hasMetReadyHost: boolean;
+  /** It is open once it has heard from all other hosts that it knows of. */
+  readonly hosts: Readonly<Record<"isOpen" | "hasMetReadyHost", boolean>>;
   /** Tells the other hosts that `isSearching` has changed. */
   retell(): void;
 }
@@ -82,7 +81,8 @@ export class ClusterSearch {
   }
 
   #doubt(): Doubt | undefined {
-    const { distribution, isConnecting } = this.#parts, hosts = this.#hosts;
+    const { distribution, isConnecting } = this.#parts;
+    const hosts = this.#hosts.map(({ hosts }) => hosts);
     const areOpen = hosts.every(({ isOpen }) => isOpen);
     if (areOpen && hosts.some((host) => host.hasMetReadyHost)) return undefined;
     const doubt = distribution!.doubt();
