@@ -12,14 +12,10 @@ import { digestOf } from "../../wire/digest.ts";
 import { laneOf, turnedAway } from "../format/lanes.ts";
 import type { EventMessage, Outcome } from "../format/message.ts";
 import type { Sent } from "../format/record.ts";
+import type { Owner } from "./owner.ts";
 
 /** Limit of the marks, all of which travel with each snapshot. */
 const MARKS_MAX = 64;
-
-interface Hosted {
-  readonly type: object;
-  readonly host: { readonly node: string; wallMs(): number };
-}
 
 /** By hosted type, which lasts as long as its process. */
 const identities = new WeakMap<object, string>();
@@ -35,7 +31,7 @@ export function marksAfter(
   return [0, Object.fromEntries(all.slice(-MARKS_MAX))];
 }
 
-export function hostNameOf({ type, host }: Hosted): string {
+export function hostNameOf({ type, host }: Owner): string {
   if (!identities.has(type)) {
     identities.set(
       type,
@@ -47,7 +43,7 @@ export function hostNameOf({ type, host }: Hosted): string {
 
 /** The answer to the retry of an edit that doesn't name this host; undefined for any other event. */
 export function unnamedHost(
-  actor: Hosted,
+  actor: Owner,
   { isRepeated }: Sent,
   { lane }: EventMessage,
 ): Outcome | undefined {

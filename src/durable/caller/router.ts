@@ -5,6 +5,7 @@
  */
 import {
   type Batch,
+  done,
   type Message,
   type Outcome,
   type Reply,
@@ -130,44 +131,25 @@ export class Router {
   /** Waits at the connected node that should run the actor, or else for a change in the store. */
   watch(id: string, watch: Watch): Promise<Outcome> {
     const to = this.entryOf(id);
-    if (to === undefined) return Promise.resolve({ type: "done" });
+    if (to === undefined) return Promise.resolve(done);
+    const { seq, leftMs, remoteMs, signal, mirror, isForAnswers } = watch;
     const node = this.connected(to) ?? this.#links.node;
-    return node === this.#links.node
-      ? this.#local()!.host.watch(
-        id,
-        watch.seq,
-        watch.leftMs,
-        watch.signal,
-        watch.isForAnswers,
-      )
-      : this.#watchAt(node, id, watch);
-  }
-
-  async #watchAt(
-    node: string,
-    id: string,
-    { seq, leftMs, remoteMs, signal, mirror, isForAnswers }: Watch,
-  ): Promise<Outcome> {
+    if (node === this.#links.node) {
+      return this.#local()!.host.watch(id, seq, leftMs, signal, isForAnswers);
+    }
     const waitMs = Math.min(leftMs, remoteMs);
-    const batch: Batch = {
-      to: id,
-      from: NO_SENDER,
-      messages: [{
-        n: 0,
-        control: "watch",
-        seq,
-        waitMs,
-        ...mirror && { mirror },
-        ...isForAnswers && { isForAnswers },
-      }],
+    const message: Message = {
+      n: 0,
+      control: "watch",
+      seq,
+      waitMs,
+      ...mirror && { mirror },
+      ...isForAnswers && { isForAnswers },
     };
-    const [outcome] = await this.#links.deliver(
-      node,
-      batch,
-      Math.min(leftMs, waitMs + ATTEMPT_MS),
-      signal,
-    );
-    return outcome!;
+    const batch = { to: id, from: NO_SENDER, messages: [message] };
+    const timeoutMs = Math.min(leftMs, waitMs + ATTEMPT_MS);
+    return this.#links.deliver(node, batch, timeoutMs, signal)
+      .then(([outcome]) => outcome!);
   }
 
   /** The name of this node or a connected one, if the address leads there. */

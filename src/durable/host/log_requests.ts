@@ -5,10 +5,14 @@
  */
 import { hostError } from "../../api/host_error.ts";
 import type { NodeServices } from "../activation/activation_host.ts";
-import { failure } from "../actor/replies.ts";
 import { LACKS_LOGS, type LogPage } from "../format/logs.ts";
 import type { Readers } from "../logs/reader.ts";
-import { type LogMessage, type Outcome, TryAgain } from "../format/message.ts";
+import {
+  failure,
+  type LogMessage,
+  type Outcome,
+  TryAgain,
+} from "../format/message.ts";
 
 /** @throws {TryAgain} If the store fails. */
 export async function answerLogRequest(
@@ -33,7 +37,7 @@ export async function answerLogRequest(
     return { type: "reply", value: JSON.stringify(page) };
   } catch (error) {
     if (error instanceof TryAgain) throw error;
-    return failure("error", references, hostError(error));
+    return failure("error", hostError(error), references);
   } finally {
     if (wait) clock.clearTimeout(timer);
     end.abort();
