@@ -1,10 +1,7 @@
 /** The forgetter, the indexer and the dispatcher, on stores that the tests answer for. */
 import assert from "node:assert/strict";
 import type { Append } from "rookery/durable";
-import {
-  encodeTombstone,
-  newBookkeeping,
-} from "../../src/durable/format/record.ts";
+import { newBookkeeping } from "../../src/durable/format/record.ts";
 import { Dispatcher } from "../../src/durable/host/dispatcher.ts";
 import { forgetDeleted } from "../../src/durable/host/forgetter.ts";
 import { Indexer } from "../../src/durable/host/indexer.ts";
@@ -14,9 +11,10 @@ Deno.test("only rows that are still deleted, old and without an outbox are forgo
   const deleted = (
     sinceUs: number | undefined,
     dueAtMs: number | null = null,
-  ) => (
-    { seq: 1, dueAtMs, state: encodeTombstone(newBookkeeping("1"), 0, sinceUs) }
-  );
+  ) => {
+    const record = { bookkeeping: newBookkeeping("1"), lastNumber: 0, sinceUs };
+    return { seq: 1, dueAtMs, state: JSON.stringify(record) };
+  };
   const machine = { snapshot: {} }, bookkeeping = newBookkeeping("1");
   const rows: Record<string, object | undefined> = {
     gone: undefined,
