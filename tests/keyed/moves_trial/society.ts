@@ -35,6 +35,7 @@ export class Society {
   readonly #repeats: (() => void)[] = [];
   #serial = 0;
   #openAsks = 0;
+  readonly #isSaved: boolean;
   #hasOdd = false;
   #isCalling = true;
 
@@ -44,6 +45,7 @@ export class Society {
       10,
       30,
     ]]);
+    this.#isSaved = isSaved;
     this.#cluster = new Cluster(seed, isSaved, ...delaysMs);
     this.#drainMs = pick([undefined, undefined, undefined, 8_000, 20_000]);
     this.#limits = chance(0.3) ? { frame_bytes_max: 300_000 } : {};
@@ -272,7 +274,10 @@ export class Society {
       },
       () => {
         if (chance(0.5)) this.#repeats.shift()?.();
-        else if (this.#isOddKept) void this.#ask(home, ODD, { type: "note" });
+        // A saved key rejects its events while its state can't be saved.
+        else if (this.#isOddKept && !this.#isSaved) {
+          void this.#ask(home, ODD, { type: "note" });
+        }
       },
     ])();
   }
