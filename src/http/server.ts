@@ -162,11 +162,10 @@ class RunningHttp implements HttpHandle {
 
   async #load(): Promise<Rest> {
     const { node, root, inspector, machineOf, ...parts } = this.#parts;
-    const [{ Rest }, { chartAt }, loaded] = await Promise.all([
-      import("./rest.ts"),
-      import("../inspector/node/chart_at.ts"),
-      inspector?.load(),
-    ]);
+    // One at a time: if one import failed while another was under way, the next attempt could inherit the failure of that one.
+    const { chartAt } = await import("../inspector/node/chart_at.ts");
+    const loaded = await inspector?.load();
+    const { Rest } = await import("./rest.ts");
     const inForce = (): ResolvedHttp => this.#settings;
     this.#rest = new Rest({
       ...parts,
