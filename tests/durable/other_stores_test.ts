@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { OtherStores } from "../../src/durable/other_stores.ts";
-import { realClock } from "../../src/ports/clock.ts";
+import { VirtualClock } from "rookery/sim";
 
 function setUp() {
   const state = { isShared: false, takers: ["books@a"], reads: 0 };
@@ -18,9 +18,11 @@ function setUp() {
     lease: { isShared: () => state.isShared },
     access: { store: { renewLease } },
   };
-  const stores = new OtherStores(links as never, realClock);
-  const has = () => stores.has("ledger", replica as never, false);
-  return { state, has, answer: leases.resolve };
+  const clock = new VirtualClock(),
+    stores = new OtherStores(links as never, clock);
+  const has = (isInTransaction = false) =>
+    stores.has("ledger", replica as never, isInTransaction);
+  return { state, clock, has, answer: leases.resolve };
 }
 
 Deno.test("a later enqueue doesn't overtake one that waits for the leases", async () => {
@@ -51,4 +53,13 @@ Deno.test("the leases are read only for a type whose connected hosts aren't know
   assert.deepEqual([await has(), state.reads], [false, 0]);
   state.takers = ["books@a"];
   assert.deepEqual([await has(), await has(), state.reads], [true, true, 2]);
+});
+
+Deno.test("only an enqueue in a transaction gives up on slow leases", async () => {
+  const { clock, has, answer } = setUp();
+  const outside = has(), within = has(true);
+  await clock.advanceAsync(2_000);
+  assert.equal(await within, false);
+  answer([]);
+  assert.equal(await outside, true);
 });
