@@ -227,6 +227,13 @@ Deno.test({
       );
     }
     assert.deepEqual(small, []);
+    // A row of one line needs the minimum, but the list has one only at times.
+    await openPart(page, "Events", "phone");
+    await page.locator(".event > button").first().waitFor();
+    const least = await page.evaluate<string>(
+      `getComputedStyle(document.querySelector(".event > button")).minHeight`,
+    );
+    assert.equal(least, "40px");
   },
 });
 
