@@ -3,11 +3,15 @@
  *
  * @module
  */
-import { type AnyActorLogic, assertEvent, assign, emit, setup } from "xstate";
-import { fromPort } from "../src/otp/mod.ts";
+import { assertEvent, assign, emit, setup } from "xstate";
+import { unprovided } from "../src/otp/mod.ts";
 import type { HttpListenerEvent } from "../src/ports/world.ts";
-import { type Ambient, nextRandom } from "../src/protocol/ambient.ts";
-import { backoffMs } from "../src/protocol/general/backoff.ts";
+import type { Ambient } from "../src/protocol/ambient.ts";
+import {
+  afterRefusal,
+  noRetries,
+  type Retries,
+} from "../src/protocol/general/backoff.ts";
 
 interface HttpListenerInput {
   /** The first port to try, and the last one if those before it are in use. */
@@ -18,22 +22,13 @@ interface HttpListenerInput {
 /** Events that an HTTP listener emits. */
 export type HttpListenerNotification =
   | Extract<HttpListenerEvent, { type: "http.bound" }>
-  | {
-    readonly type: "http.refused";
-    readonly reason: string;
-    readonly message: string;
+  | Extract<HttpListenerEvent, { type: "http.refused" }> & {
     readonly retryInMs: number;
   };
 
-interface Context extends HttpListenerInput {
+interface Context extends HttpListenerInput, Retries {
   /** The port in use or being tried. */
   readonly port: number;
-  /** Consecutive refusals. */
-  readonly attempt: number;
-  /** Pause until the next attempt, in ms. */
-  readonly retryInMs: number;
-  /** For the next pause, in `[0, 1)`. */
-  readonly random: number;
 }
 
 /** The composition root provides `server`. */
@@ -45,11 +40,7 @@ export const httpListenerMachine = setup({
     emitted: {} as HttpListenerNotification,
     tags: {} as "healthy" | "waiting" | "troubled",
   },
-  actors: {
-    server: fromPort(() => {
-      throw new Error("The HTTP listener machine needs a `server`");
-    }) as AnyActorLogic,
-  },
+  actors: { server: unprovided("server") },
   delays: { retry: ({ context }) => context.retryInMs },
   guards: {
     anotherPort: ({ context: { port, ports }, event }) =>
@@ -60,16 +51,11 @@ export const httpListenerMachine = setup({
     nextPort: assign({ port: ({ context }) => context.port + 1 }),
     resetAttempts: assign({ attempt: 0 }),
     waitLonger: assign(({ context, event }) => {
-      const { attempt, random, ports, port } = context;
+      const { ports, port } = context;
       // Clients know this port, so keep it.
       assertEvent(event, "http.refused");
       const isKept = event.reason === "not_accepting";
-      return {
-        attempt: attempt + 1,
-        retryInMs: backoffMs(attempt, random),
-        random: nextRandom(random),
-        port: isKept ? port : ports.first,
-      };
+      return { ...afterRefusal(context), port: isKept ? port : ports.first };
     }),
     reportBound: emit(({ event }) => {
       assertEvent(event, "http.bound");
@@ -77,13 +63,7 @@ export const httpListenerMachine = setup({
     }),
     reportRefused: emit(({ context: { retryInMs }, event }) => {
       assertEvent(event, "http.refused");
-      const { reason, message } = event;
-      return {
-        type: "http.refused" as const,
-        reason,
-        message,
-        retryInMs,
-      };
+      return { ...event, retryInMs };
     }),
   },
 }).createMachine({
@@ -91,9 +71,7 @@ export const httpListenerMachine = setup({
   context: ({ input }) => ({
     ...input,
     port: input.ports.first,
-    attempt: 0,
-    retryInMs: 0,
-    random: input.ambient.random(),
+    ...noRetries(input.ambient.random()),
   }),
   initial: "open",
   states: {

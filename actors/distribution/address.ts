@@ -4,23 +4,16 @@
  *
  * @module
  */
-import { type AnyActorLogic, assertEvent, assign, emit, setup } from "xstate";
-import { fromPort } from "../../src/otp/mod.ts";
+import { assertEvent, assign, emit, setup } from "xstate";
+import { unprovided } from "../../src/otp/mod.ts";
+import type { AddressEvent } from "../../src/ports/distribution/events.ts";
 
 interface AddressInput {
   /** Whether the node is called after a host name. */
   readonly isName: boolean;
 }
 
-export interface AddressNotification {
-  readonly type: "address.checked";
-  readonly isHeld: boolean;
-}
-
-type AddressEvent =
-  | AddressNotification
-  /** The check failed, for example because DNS did. */
-  | { readonly type: "address.undecided"; readonly message: string };
+export type AddressNotification = AddressEvent & { type: "address.checked" };
 
 /** Time between two checks, in ms. */
 const addressCheckMs = 5_000;
@@ -34,11 +27,7 @@ export const addressMachine = setup({
     emitted: {} as AddressNotification,
     tags: {} as "healthy",
   },
-  actors: {
-    check: fromPort(() => {
-      throw new Error("Provide the actor `check` of the address machine");
-    }) as AnyActorLogic,
-  },
+  actors: { check: unprovided("check") },
   delays: { interval: addressCheckMs },
   guards: { isName: ({ context }) => context.isName },
   actions: {

@@ -7,17 +7,25 @@
  *
  * @module
  */
-import { type AnyActorLogic, assertEvent, assign, emit, setup } from "xstate";
-import { effect, fromPort } from "../../src/otp/mod.ts";
-import { type Ambient, nextRandom } from "../../src/protocol/ambient.ts";
-import { backoffMs } from "../../src/protocol/general/backoff.ts";
+import { assertEvent, assign, emit, setup } from "xstate";
+import { effect, unprovided } from "../../src/otp/mod.ts";
+import type { Ambient } from "../../src/protocol/ambient.ts";
+import {
+  afterRefusal,
+  noRetries,
+  type Retries,
+} from "../../src/protocol/general/backoff.ts";
 import {
   distributionVersions,
-  type EpmdAnswer,
   type EpmdNode,
   EpmdRegistry,
-  type EpmdRequest,
 } from "../../src/protocol/distribution/epmd_registry.ts";
+import type { ListenerNotice } from "./listener.ts";
+import type {
+  EpmdAnswerCommand,
+  EpmdRegistrationEvent,
+  EpmdServerEvent,
+} from "../../src/ports/distribution/events.ts";
 
 interface EpmdInput {
   /** The node's name before the `@`. */
@@ -31,35 +39,9 @@ interface EpmdInput {
 }
 
 type EpmdEvent =
-  /** The listener has a port. */
-  | { type: "listener.listening"; port: number }
-  /** The listener has lost its port. */
-  | { type: "listener.lost" }
-  /** The node is registered, as long as the connection to EPMD lasts. */
-  | { type: "epmd.registered" }
-  /** This host has no EPMD. */
-  | { type: "epmd.absent" }
-  /** The registration was refused or has ended. */
-  | { type: "epmd.refused"; reason: string }
-  /** The server stopped accepting connections and binds its port again. */
-  | { type: "epmd.rebinding" }
-  /** The server is listening. */
-  | { type: "epmd.serving" }
-  /** The port is taken, or listening is not permitted. */
-  | { type: "epmd.unserved"; reason: string }
-  | { type: "epmd.asked"; client: string; request: EpmdRequest }
-  /** A client has disconnected, which ends its registration. */
-  | { type: "epmd.left"; client: string }
-  /** A program on this host wants EPMD to stop. */
-  | { type: "epmd.kill"; client: string };
-
-/** Commands for the port `server`. */
-type EpmdCommand = {
-  readonly type: "epmd.answer";
-  readonly client: string;
-  /** If it confirms a registration, the connection stays open. */
-  readonly answer: EpmdAnswer;
-};
+  | ListenerNotice
+  | EpmdRegistrationEvent
+  | EpmdServerEvent;
 
 /** Events for the node. */
 export type EpmdNotification =
@@ -82,17 +64,11 @@ export const makingRoomMs = 3_000;
 /** Stands for the connection of this node's own registration. */
 const ownClient = "";
 
-interface Context extends EpmdInput {
+interface Context extends EpmdInput, Retries {
   /** The port to register; 0 if there is none. */
   readonly port: number;
-  /** Refusals in a row. */
-  readonly attempt: number;
   /** Whether another program has taken EPMD's port just before this node, since the node was last registered. */
   readonly wasBeaten: boolean;
-  /** Time until the next attempt, in ms. */
-  readonly retryInMs: number;
-  /** For the next pause, in `[0, 1)`. */
-  readonly random: number;
   /** Why the latest attempt failed. */
   readonly reason: string;
   /** Nodes registered with this one. Changes in place. */
@@ -109,12 +85,8 @@ export const epmdMachine = setup({
     tags: {} as "healthy" | "waiting" | "troubled",
   },
   actors: {
-    registration: fromPort(() => {
-      throw new Error("Provide the actor `registration` of the EPMD machine");
-    }) as AnyActorLogic,
-    server: fromPort(() => {
-      throw new Error("Provide the actor `server` of the EPMD machine");
-    }) as AnyActorLogic,
+    registration: unprovided("registration"),
+    server: unprovided("server"),
   },
   delays: {
     retry: ({ context }) => context.retryInMs,
@@ -138,11 +110,7 @@ export const epmdMachine = setup({
     recordReason: assign(({ event }) => ({
       reason: "reason" in event ? event.reason : "timed_out",
     })),
-    waitLonger: assign(({ context: { attempt, random } }) => ({
-      attempt: attempt + 1,
-      retryInMs: backoffMs(attempt, random),
-      random: nextRandom(random),
-    })),
+    waitLonger: assign(({ context }) => afterRefusal(context)),
     forgetRefusals: assign({ attempt: 0, reason: "", wasBeaten: false }),
     recordBeaten: assign({ wasBeaten: true }),
     openRegistry: effect(({ context: { registry, ...context } }) => {
@@ -154,7 +122,7 @@ export const epmdMachine = setup({
       const { client, request } = event;
       const wasNeeded = registry.hasErlangNodes;
       const answer = registry.answer(client, request, ambient.challenge());
-      outbox.sendTo<EpmdCommand>("server", {
+      outbox.sendTo<EpmdAnswerCommand>("server", {
         type: "epmd.answer",
         client,
         answer,
@@ -194,10 +162,8 @@ export const epmdMachine = setup({
   context: ({ input }) => ({
     ...input,
     port: 0,
-    attempt: 0,
     wasBeaten: false,
-    retryInMs: 0,
-    random: input.ambient.random(),
+    ...noRetries(input.ambient.random()),
     reason: "",
     registry: new EpmdRegistry(),
   }),

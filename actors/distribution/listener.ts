@@ -4,11 +4,16 @@
  *
  * @module
  */
-import { type AnyActorLogic, assertEvent, assign, emit, setup } from "xstate";
-import { effect, fromPort } from "../../src/otp/mod.ts";
+import { assertEvent, assign, emit, setup } from "xstate";
+import { effect, unprovided } from "../../src/otp/mod.ts";
 import type { Endpoint } from "../../src/ports/world.ts";
-import { type Ambient, nextRandom } from "../../src/protocol/ambient.ts";
-import { backoffMs } from "../../src/protocol/general/backoff.ts";
+import type { Ambient } from "../../src/protocol/ambient.ts";
+import {
+  afterRefusal,
+  noRetries,
+  type Retries,
+} from "../../src/protocol/general/backoff.ts";
+import type { ListenerPortEvent } from "../../src/ports/distribution/events.ts";
 
 interface ListenerInput {
   /** System id of the actor that receives `listener.listening` and `listener.lost`. */
@@ -17,15 +22,12 @@ interface ListenerInput {
 }
 
 type ListenerEvent =
-  /** The port is bound. */
-  | { readonly type: "listener.bound" } & Endpoint
-  /** The system refused the port or took it back. */
-  | { type: "listener.refused"; reason: string; message: string }
+  | ListenerPortEvent
   /** Requests `listener.listening`, which a restarted follower has missed. */
   | { type: "listener.ask" };
 
 /** Events for the follower. */
-type ListenerNotice =
+export type ListenerNotice =
   | { readonly type: "listener.listening"; readonly port: number }
   | { readonly type: "listener.lost" };
 
@@ -39,15 +41,9 @@ export type ListenerNotification =
     readonly retryInMs: number;
   };
 
-interface Context extends ListenerInput {
+interface Context extends ListenerInput, Retries {
   /** The bound address. */
   readonly local: Endpoint;
-  /** Refusals in a row. */
-  readonly attempt: number;
-  /** Time until the next attempt, in ms. */
-  readonly retryInMs: number;
-  /** For the next pause, in `[0, 1)`. */
-  readonly random: number;
 }
 
 /** The statechart of a listener. Provide `tcp`. */
@@ -59,11 +55,7 @@ export const listenerMachine = setup({
     emitted: {} as ListenerNotification,
     tags: {} as "healthy" | "waiting" | "troubled",
   },
-  actors: {
-    tcp: fromPort(() => {
-      throw new Error("Provide the actor `tcp` of the listener machine");
-    }) as AnyActorLogic,
-  },
+  actors: { tcp: unprovided("tcp") },
   delays: { retry: ({ context }) => context.retryInMs },
   actions: {
     storeAddress: assign(({ context, event }) =>
@@ -71,24 +63,14 @@ export const listenerMachine = setup({
         ? { local: { address: event.address, port: event.port }, attempt: 0 }
         : context
     ),
-    waitLonger: assign(({ context: { attempt, random } }) => ({
-      attempt: attempt + 1,
-      retryInMs: backoffMs(attempt, random),
-      random: nextRandom(random),
-    })),
+    waitLonger: assign(({ context }) => afterRefusal(context)),
     reportBound: emit(({ context }) => ({
       type: "listener.bound" as const,
       ...context.local,
     })),
     reportRefused: emit(({ context: { retryInMs }, event }) => {
       assertEvent(event, "listener.refused");
-      const { reason, message } = event;
-      return {
-        type: "listener.refused" as const,
-        reason,
-        message,
-        retryInMs,
-      };
+      return { ...event, retryInMs };
     }),
     notifyListening: notifyFollower(({ local: { port } }) => ({
       type: "listener.listening",
@@ -101,9 +83,7 @@ export const listenerMachine = setup({
   context: ({ input }) => ({
     ...input,
     local: { address: "", port: 0 },
-    attempt: 0,
-    retryInMs: 0,
-    random: input.ambient.random(),
+    ...noRetries(input.ambient.random()),
   }),
   initial: "open",
   states: {

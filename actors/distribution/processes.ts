@@ -23,13 +23,8 @@ import type { ActorEvent } from "../../src/protocol/distribution/actor_event.ts"
 import { ExitOrder } from "../../src/protocol/distribution/exit.ts";
 import { sendable } from "../../src/protocol/distribution/sendable.ts";
 
-interface ProcessesInput {
-  readonly registry: ProcessRegistry;
+interface ProcessesInput extends ProcessesWork {
   readonly messaging: Messaging;
-  /** Steps that the program requested and that have not run yet. */
-  readonly backlog: Backlog;
-  /** System id of the actor that connects to nodes. */
-  readonly connections: string;
   readonly nowMs: () => number;
 }
 

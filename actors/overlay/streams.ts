@@ -26,8 +26,8 @@
  *
  * @module
  */
-import { type AnyActorLogic, assertEvent, assign, sendTo, setup } from "xstate";
-import { effect, fromPort } from "../../src/otp/mod.ts";
+import { assertEvent, assign, sendTo, setup } from "xstate";
+import { effect, unprovided } from "../../src/otp/mod.ts";
 import type { Reaction } from "../../src/protocol/overlay/reaction.ts";
 import type { OverlayState } from "../../src/protocol/overlay/state.ts";
 import { ownBytesMax } from "../../src/protocol/overlay/streams/node_streams.ts";
@@ -71,11 +71,7 @@ export const streamsMachine = setup({
     input: {} as OverlaySocketInput,
     tags: {} as "healthy" | "waiting" | "troubled",
   },
-  actors: {
-    driver: fromPort(() => {
-      throw new Error("The streams machine needs a driver");
-    }) as AnyActorLogic,
-  },
+  actors: { driver: unprovided("driver") },
   delays: { check: 250, slowCheck: 1_000 },
   guards: {
     noRoom: ({ context: { state: { streams } } }) =>

@@ -17,6 +17,7 @@ import {
 } from "../xstate/system.ts";
 import { onRejection } from "../xstate/rejections.ts";
 import { Attached } from "../xstate/attached.ts";
+import type { AnyActorLogic } from "xstate";
 
 /**
  * An open resource, such as a socket, that an actor made by {@linkcode fromPort} manages. It is disposed when that actor
@@ -151,4 +152,11 @@ function crashOnRejection(result: unknown, self: AnyRef): void {
   onRejection(result, (error) => {
     if (!crash(self, error)) reportLate(self, error);
   });
+}
+
+/** Stands for a port in `setup({ actors })`, until `provide` replaces it. */
+export function unprovided(name: string): AnyActorLogic {
+  return fromPort(() => {
+    throw new Error(`Provide the actor \`${name}\` of this machine`);
+  }) as AnyActorLogic;
 }

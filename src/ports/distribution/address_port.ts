@@ -7,10 +7,7 @@
 import { fromPort, type Logic } from "../../otp/mod.ts";
 import type { TcpListener, World } from "../world.ts";
 import { listenAt } from "../tcp/listen_at.ts";
-
-type AddressEvent =
-  | { readonly type: "address.checked"; readonly isHeld: boolean }
-  | { readonly type: "address.undecided"; readonly message: string };
+import type { AddressEvent } from "./events.ts";
 
 /** Returns the actor logic. If `host` is a name, any of its addresses counts. */
 export function addressPort(

@@ -11,14 +11,7 @@ import {
 } from "../../wire/distribution/mod.ts";
 import { concat } from "../../wire/bytes.ts";
 import type { TcpSocket, World } from "../world.ts";
-
-type EpmdRegistrationNotification =
-  /** The answer also contains a creation, which isn't needed. */
-  | { readonly type: "epmd.registered" }
-  /** Nothing listens on EPMD's port. */
-  | { readonly type: "epmd.absent" }
-  /** EPMD refused the registration, or it has ended. */
-  | { readonly type: "epmd.refused"; readonly reason: string };
+import type { EpmdRegistrationEvent } from "./events.ts";
 
 interface EpmdRegistrationSpec {
   readonly world: Pick<World, "tcp">;
@@ -31,7 +24,7 @@ interface EpmdRegistrationSpec {
 export function epmdRegistrationPort(
   spec: EpmdRegistrationSpec,
 ): Logic<never, EpmdNode> {
-  return fromPort<never, EpmdNode, EpmdRegistrationNotification>(
+  return fromPort<never, EpmdNode, EpmdRegistrationEvent>(
     ({ input, up }) => {
       const { world, epmdPort, epmdAddress } = spec;
       let bytes: Uint8Array = new Uint8Array(0);

@@ -8,17 +8,9 @@ import { fromPort, type Logic } from "../../otp/mod.ts";
 import { AcceptedSocket } from "./accepted_socket.ts";
 import { notAccepting, watchAccepting } from "../tcp/accepting.ts";
 import type { TcpListenHandlers, TcpListenOptions } from "../tcp/world.ts";
-import type { Endpoint, World } from "../world.ts";
+import type { World } from "../world.ts";
 import { listenAt } from "../tcp/listen_at.ts";
-
-type ListenerPortNotification =
-  | { readonly type: "listener.bound" } & Endpoint
-  /** The listener could not be bound, or stopped. */
-  | {
-    readonly type: "listener.refused";
-    readonly reason: string;
-    readonly message: string;
-  };
+import type { ListenerPortEvent } from "./events.ts";
 
 interface ListenerPortSpec {
   readonly world: Pick<World, "tcp" | "clock">;
@@ -31,7 +23,7 @@ interface ListenerPortSpec {
 }
 
 export function listenerPort(spec: ListenerPortSpec): Logic<never, unknown> {
-  return fromPort<never, unknown, ListenerPortNotification>(
+  return fromPort<never, unknown, ListenerPortEvent>(
     ({ up, deliver }) => {
       const { world, addresses, options, refused, listener: path } = spec;
       let accepting: Disposable | undefined;
