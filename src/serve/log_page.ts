@@ -3,11 +3,12 @@
  *
  * @module
  */
-import type { LogEntry } from "../api/durable_logs.ts";
+import type { LogEntry, LogRange } from "../api/durable_logs.ts";
 import type { LogReader } from "../durable/logs/reader.ts";
 import type { Result, ShownEntry } from "../protocol/served.ts";
 import { jsonText } from "./json.ts";
 import { Refusal } from "./refusal.ts";
+import type { AskOptions } from "../api/actors.ts";
 
 /** Characters that are read at once. A client that takes parts gets its answer once it has as many. */
 const PART_CHARS = 2 * 2 ** 20;
@@ -21,11 +22,7 @@ const PART_READS_MAX = 32, WHOLE_READS_MAX = 1_024;
 /** While entries are hidden, each read takes twice as many, up to this number. */
 const READ_ENTRIES_MAX = 1_000;
 
-export interface WantedPage {
-  readonly after?: number | undefined;
-  readonly before?: number | undefined;
-  readonly limit?: number | undefined;
-  readonly last?: number | undefined;
+export interface WantedPage extends Omit<LogRange, keyof AskOptions> {
   readonly inParts?: boolean | undefined;
 }
 

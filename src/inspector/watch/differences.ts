@@ -49,7 +49,7 @@ function tableOf(value: object): Table | undefined {
   if (keys.length > entriesMax || !keys.every(isNamed)) return undefined;
   return new Map(keys.map((key) => [
     String(key),
-    value instanceof Map ? value.get(key) : propertyOf(value, key),
+    value instanceof Map ? value.get(key) : fieldOf(value, key),
   ]));
 }
 
@@ -58,11 +58,11 @@ function listOf(value: object): readonly unknown[] | undefined {
   if (length > entriesMax) return undefined;
   return value instanceof Set
     ? [...value]
-    : Array.from({ length }, (_, at) => propertyOf(value, at));
+    : Array.from({ length }, (_, at) => fieldOf(value, at));
 }
 
 /** Calls no getter. */
-function propertyOf(value: object, key: PropertyKey): unknown {
+export function fieldOf(value: object, key: PropertyKey): unknown {
   return Object.getOwnPropertyDescriptor(value, key)?.value;
 }
 

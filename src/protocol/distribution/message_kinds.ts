@@ -13,6 +13,7 @@ import {
   type Term,
   Tuple,
 } from "../../wire/etf/mod.ts";
+import type { ActorCast, ActorInfo } from "./actor_event.ts";
 
 /** A message by its kind. */
 export type ParsedMessage =
@@ -24,8 +25,8 @@ export type ParsedMessage =
     readonly tag: Term;
     readonly request: Term;
   }
-  | { readonly type: "cast"; readonly request: Term }
-  | { readonly type: "info"; readonly message: Term }
+  | ActorCast
+  | ActorInfo
   /** An unsupported request whose sender waits for an answer. */
   | { readonly type: "declined"; readonly to: Pid; readonly answer: Term };
 

@@ -14,6 +14,10 @@ export class SetMap<Value> {
     return this.#sets.size;
   }
 
+  keys(): MapIterator<string> {
+    return this.#sets.keys();
+  }
+
   get(key: string): ReadonlySet<Value> {
     return this.#sets.get(key) ?? empty;
   }
@@ -26,5 +30,12 @@ export class SetMap<Value> {
     const values = this.#sets.get(key);
     values?.delete(value);
     if (values?.size === 0) this.#sets.delete(key);
+  }
+
+  /** Removes and returns all values of a key. */
+  take(key: string): ReadonlySet<Value> {
+    const values = this.get(key);
+    this.#sets.delete(key);
+    return values;
   }
 }
