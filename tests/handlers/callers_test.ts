@@ -99,6 +99,31 @@ testKinds(
   },
 );
 
+testKinds(
+  kinds,
+  "an Erlang process gets a refusal whose reason is nested about as deeply as a term may be",
+  async (cluster) => {
+    const nested = (depth: number): unknown => depth ? [nested(depth - 1)] : 0;
+    const deep = fromHandlers({
+      context: {},
+      handlers: {
+        buy: ({ refuse }, event: { depth: number }) =>
+          refuse(nested(event.depth)),
+      },
+    });
+    const erlang = { buy: { depth: t.int } };
+    const { node } = await alone(cluster, deep, { erlang });
+    const process = node.erlang.actor({ name, node: node.name });
+    for (let depth = 507; depth <= 511; depth++) {
+      const event = tuple(atom("buy"), depth);
+      const answer = await cluster.settle(
+        process.call(cluster.kind === "named" ? event : tuple(key, event)),
+      );
+      assert.match(format(answer), /^\{error,\{refused,/, `${depth} levels`);
+    }
+  },
+);
+
 Deno.test("recent events show a throw as failed, and name a refusal", async () => {
   await using cluster = new Cluster("durable", {
     settings: { recent_events: true },

@@ -15,7 +15,7 @@ import type { MessagingHost } from "../../protocol/messaging/messaging_host.ts";
 import { reasonOf } from "../../protocol/general/reason.ts";
 import {
   errorTerm,
-  reasonTerm,
+  thrownTerm,
 } from "../../protocol/messaging/erlang_messages.ts";
 import { Atom, type Encodable, type Term, Tuple } from "../../wire/etf/mod.ts";
 import type { ObservableHandle } from "./observable_handle.ts";
@@ -77,9 +77,9 @@ export class ErlangCalls implements EventReader {
     } catch (error) {
       const to = `${this.#type}/${key}`;
       if (!isCall) this.#dropped(to, event.type, "error", reasonOf(error));
-      return errorTerm(
-        error instanceof ActorError ? new Atom(error.code) : reasonTerm(error),
-      );
+      return error instanceof ActorError
+        ? errorTerm(new Atom(error.code))
+        : thrownTerm(error);
     }
   }
 }
