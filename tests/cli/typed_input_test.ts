@@ -61,6 +61,22 @@ Deno.test("other invisible characters stay in a secret, and a warning names them
   }
 });
 
+Deno.test("an option isn't taken for a secret that an unset variable has left out", async () => {
+  const commands = [
+    ["overlays", "--user", "--url=localhost:8080"],
+    ["certificates", "FILE", "--cookie", "--wait-for-network"],
+  ];
+  for (const args of commands) {
+    const { code, err } = await run(args);
+    assert.equal(code, 2);
+    assert.match(err, /^error: The secret is missing.* an unset variable/);
+  }
+  const fromFile = await run(["overlays", "--user", "@FILE"], "--a=b:c");
+  assert.equal(fromFile.authorization, `Basic ${btoa("--a=b:c")}`);
+  const random = await run(["overlays", "--user", "--x9:Qz"]);
+  assert.equal(random.authorization, `Basic ${btoa("--x9:Qz")}`);
+});
+
 Deno.test("white space around a token is removed", async () => {
   const { err, authorization } = await run(
     ["overlays", "--token", "@FILE"],

@@ -125,6 +125,7 @@ const placeholders = [
   ...["protected", "undefined", "null", "[object Promise]"],
   ...["${KEY}", "${KEY:-x}", "${env.KEY}", "cluster-of-the-shop-${KEY}"],
   ...["$KEY", "$(KEY)", "$(cat /run/key)", "%KEY%", "{{ .Values.key }}"],
+  ...["@/etc/rookery/cookie", "@./cookie", "@secrets/key", "@cookie.txt"],
 ];
 
 /** The settings that a refusal names. */
@@ -181,6 +182,7 @@ Deno.test("a placeholder is refused wherever a secret is given, also in a simula
 
 Deno.test("a secret may contain the characters and words of placeholders", () => {
   const secrets = ["pa$$WORD", "$2b$12$abc", "100%SURE%", "not undefined"];
+  secrets.push("@dm1n.Pass", "@x/9+Zq!", "me@host/path");
   for (const secret of [...secrets, "a{{b}}", "x$(y)z", "q${9!}"]) {
     assert.ok(readConfiguration(JSON.stringify(settingsWith(secret))).ok);
   }

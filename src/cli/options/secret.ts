@@ -25,6 +25,12 @@ let stdinReader: string | undefined;
  * stay and cause a warning, since running nodes may have them in their secret, too.
  */
 export async function readSecret(argument: string): Promise<string> {
+  // The shell removes an unset variable, so the next option would become a secret that anyone can guess.
+  if (/^--[a-z]+(?:-[a-z]+)*(?:=|$)/.test(argument)) {
+    throw new UsageError(
+      "The secret is missing: an option stands in its place, as after an unset variable. If that text is the secret, pass it with @FILE",
+    );
+  }
   const text = await readText(argument, "the secret");
   const secret = text === argument ? text : text.replace(/\r?\n$/, "");
   if (secret === "" && argument !== "") {
