@@ -115,7 +115,7 @@ const texts: Readonly<Record<Cause["code"], string>> = {
   too_large:
     "lost events: a member that runs gossiperl takes only about 12,000 bytes. Publish smaller events",
   wrong_key:
-    'cannot decrypt datagrams: give all members the same symmetric_key, cipher and name for the overlay. The daemons of gossiperl need cipher: "aes-256-cbc". If the datagrams belong to someone else, rename your overlay',
+    'cannot decrypt datagrams: give all members the same symmetric_key, cipher and name for the overlay. A line break at the end of a key counts. The daemons of gossiperl need cipher: "aes-256-cbc". If the datagrams belong to someone else, rename your overlay',
   wrong_secret:
     "refused a member: give all nodes the same secret, and each client a name of its own",
   subscriptions_full:
