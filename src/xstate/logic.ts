@@ -49,6 +49,14 @@ export function isWork(logic: { readonly start?: unknown }): boolean {
   return logic.start !== undefined && !("root" in logic);
 }
 
+/**
+ * Whether it runs a function from the list `work` of `fromHandlers`. Its input has the `event` and its caller. Its output has
+ * the next context, or else an `error`.
+ */
+export function isHandlerWork(logic: unknown): boolean {
+  return Object(logic).hasSteps === "optional";
+}
+
 /** Returns logic with other members. It inherits the rest, so that inspectors find the kind and the states of the original. */
 export function derived<Given extends object>(
   logic: Given,
