@@ -6,6 +6,7 @@
  *
  * @module
  */
+import { isHandlerWork } from "./logic.ts";
 import { postponedOf } from "./postpone/queue.ts";
 import { REQUEST, requestFor } from "./requests.ts";
 import { hooks } from "./step_hooks.ts";
@@ -34,7 +35,19 @@ export function reviewReplies(child: object, state: unknown): void {
   });
 }
 
-hooks.reviewReplies = reviewReplies;
+/** Call it after the step in which a child has ended. */
+function reviewEnd(child: Ref, event: unknown): void {
+  const { logic, _snapshot: { status, context } } = child;
+  // A promise that was only stopped runs on, and may still answer. For a handler, only its machine does that.
+  const isOver = status !== "stopped" || isHandlerWork(logic);
+  const input = isOver && !("root" in logic) ? child.options.input : undefined;
+  // A step that has crashed leaves neither its answer, nor the context that it has assigned.
+  const request = status === "error" ? requestFor(event) : undefined;
+  const reply = request?.isOwed ? request.reply : undefined;
+  if (context || input || reply) reviewReplies(child, [reply, context, input]);
+}
+
+hooks.reviewEnd = reviewEnd;
 
 function repliesIn(state: unknown, valuesMax: number): ReadonlySet<object> {
   const all = functionsIn(state, valuesMax, true);

@@ -11,7 +11,7 @@ interface StepHooks {
   passReply?: (given: unknown, logic?: object) => void;
   resumeReply?: (event: unknown, child: object) => (() => void) | undefined;
   /** Set by `dropped_replies.ts`. */
-  reviewReplies?: (child: object, state: unknown) => void;
+  reviewEnd?: (child: Ref, event: unknown) => void;
   /** Set by `refusals.ts`. */
   watchRefusals?: (ref: Ref) => void;
   /** Set by `postpone/queue.ts`. */

@@ -86,10 +86,7 @@ function step(actor: Actor, event: AnyEvent): void {
     if (hasSucceeded) resumed?.();
     watchValue(context, "the reducer");
     if (status !== before.status && actor._parent) {
-      // A promise that was only stopped runs on, and may still answer.
-      const isSettled = status !== "stopped" && !("root" in actor.logic);
-      const input = isSettled ? actor.options.input : undefined;
-      if (context || input) hooks.reviewReplies?.(actor, [context, input]);
+      hooks.reviewEnd?.(actor, event);
     }
   } finally {
     stepping.ref = outer;
