@@ -33,13 +33,8 @@ export type ListenerNotice =
 
 /** Events for the node. */
 export type ListenerNotification =
-  | { readonly type: "listener.bound" } & Endpoint
-  | {
-    readonly type: "listener.refused";
-    readonly reason: string;
-    readonly message: string;
-    readonly retryInMs: number;
-  };
+  | ListenerPortEvent & { type: "listener.bound" }
+  | ListenerPortEvent & { type: "listener.refused"; retryInMs: number };
 
 interface Context extends ListenerInput, Retries {
   /** The bound address. */

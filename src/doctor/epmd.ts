@@ -5,12 +5,12 @@
  */
 import type { World } from "../ports/world.ts";
 import type { EpmdCheck } from "../protocol/doctor/distribution.ts";
-import { concat } from "../wire/bytes.ts";
 import {
   decodeNamesAnswer,
   encodeEpmdRequest,
   EPMD_NAMES_BYTES_MAX,
 } from "../wire/distribution/mod.ts";
+import { exchange } from "../ports/tcp/exchange.ts";
 
 /** A reachable host responds in a few milliseconds. */
 const replyMsMax = 3_000;
@@ -24,20 +24,13 @@ export function checkEpmd(
   return new Promise((resolve) => {
     const end = (result: EpmdCheck["result"]) => {
       clock.clearTimeout(timer);
-      socket.destroy();
+      asking[Symbol.dispose]();
       resolve({ host, port, isThisHost, result });
     };
-    let bytes: Uint8Array = new Uint8Array(0);
-    const socket = tcp.connect({ host, port }, {
-      opened: () => {},
-      received(more) {
-        bytes = concat(bytes, more);
-        if (bytes.length > EPMD_NAMES_BYTES_MAX) {
-          end({ reason: "epmd_nonsense" });
-        }
-      },
-      drained: () => {},
-      closed(failure) {
+    const asking = exchange(tcp, { host, port }, {
+      request: encodeEpmdRequest({ type: "names" }),
+      isEnough: ({ length }) => length > EPMD_NAMES_BYTES_MAX,
+      done(bytes, failure) {
         if (failure) return end({ reason: `epmd_${failure.code}` });
         end(resultOf(bytes, port));
       },
@@ -46,7 +39,6 @@ export function checkEpmd(
       () => end({ reason: "epmd_timed_out" }),
       replyMsMax,
     );
-    socket.write(encodeEpmdRequest({ type: "names" }));
   });
 }
 
