@@ -5,7 +5,7 @@ import {
   readersPerUserMax,
 } from "../../src/http/streams/history.ts";
 import { keepAliveMs } from "../../src/inspector/server/event_stream.ts";
-import { reading, type StreamEvent } from "./reading.ts";
+import { type Reading, reading, type StreamEvent } from "./reading.ts";
 import { as, office, RestWorld, type Sent } from "./rest_world.ts";
 
 Deno.test("events are streamed as they happen, with an id, a type and a value", async () => {
@@ -58,6 +58,43 @@ Deno.test("an unknown id gets the whole history, after a gap event if it is from
     assert(first!.id!.endsWith("-1"), `${lastId}: ${first!.id}`);
     await reader.leave();
   }
+});
+
+/** Connects as an `EventSource` does. */
+function eventSource(world: RestWorld, lastId?: string): Promise<Reading> {
+  return reading(world, "/v1/events?types=overlay_started,overlay_stopped", {
+    as: as.reader,
+    headers: {
+      accept: "text/event-stream",
+      ...lastId && { "last-event-id": lastId },
+    },
+  });
+}
+
+Deno.test("an EventSource that reconnects before its first event misses nothing", async () => {
+  await using world = await RestWorld.start();
+  await world.overlay();
+  const first = await eventSource(world);
+  const [start] = await world.done(first.events(1));
+  assert.deepEqual(Object.keys(start!), ["id"]);
+  await first.leave();
+  await world.ask("DELETE", "/overlays/office", { as: as.root });
+  const again = await eventSource(world, start!.id);
+  const [missed] = await world.done(again.events(1));
+  assert.equal(missed!.event, "overlay_stopped");
+  await again.leave();
+});
+
+Deno.test("an EventSource that reaches another node before its first event gets a gap, but no old events", async () => {
+  await using world = await RestWorld.start();
+  await world.overlay();
+  const reader = await eventSource(world, "00000000-0-start");
+  await world.ask("DELETE", "/overlays/office", { as: as.root });
+  const [gap, start, next] = await world.done(reader.events(3));
+  assert.deepEqual(gap, { event: "gap", data: '{"missed":null}' });
+  assert.deepEqual(Object.keys(start!), ["id"]);
+  assert.equal(next!.event, "overlay_stopped");
+  await reader.leave();
 });
 
 Deno.test("a HEAD request opens no stream", async () => {

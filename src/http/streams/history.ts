@@ -50,6 +50,13 @@ interface HistoryKeeping<Event extends Kept> {
   readonly onIdle?: () => void;
 }
 
+/** Where a reader wants its stream to begin. */
+export interface Resumption {
+  readonly lastId: string | null;
+  /** An `EventSource` can't read response headers, so it needs its first id in the stream. */
+  readonly isEventSource: boolean;
+}
+
 interface OpenStream {
   readonly reader: Principal;
   /** Number of the last event that it may send. Infinite until it is dismissed. */
@@ -129,13 +136,13 @@ export class History<Event extends Kept> {
   }
 
   /**
-   * Streams the events after `lastId` if it is known, otherwise new ones. `warnings` come first, as comments.
+   * Streams the events after `from.lastId` if it is known, otherwise new ones. `warnings` come first, as comments.
    *
    * @throws {Problem} 503 if there are too many readers.
    */
   stream(
     reader: Principal,
-    lastId: string | null,
+    from: Resumption,
     wants: (event: Event) => boolean,
     warnings: readonly string[] = [],
   ): Response {
@@ -149,7 +156,7 @@ export class History<Event extends Kept> {
     };
     this.#open.add(open);
     this.#epoch ??= hexOf(this.#parts.random.bytes(4));
-    const start = this.#placeOf(lastId);
+    const start = this.#placeOf(from);
     start.text += warnings.map((text) => `: warning: ${text}\n\n`).join("");
     return eventStream(this.#texts(start, wants, open), over, {
       // A reader that is disconnected before its first event has no other id to resume from.
@@ -194,15 +201,23 @@ export class History<Event extends Kept> {
   }
 
   /** Finds the last event that a reader has received, and the text to send first. */
-  #placeOf(lastId: string | null): { place: number; text: string } {
-    if (lastId === null) return { place: this.#last, text: "" };
-    const [, epoch, number] = /^([0-9a-f]{8})-(\d+)$/.exec(lastId) ?? [];
+  #placeOf(
+    { lastId, isEventSource }: Resumption,
+  ): { place: number; text: string } {
+    const start = isEventSource
+      ? `id: ${this.#epoch}-${this.#last}-start\n\n`
+      : "";
+    if (lastId === null) return { place: this.#last, text: start };
+    const [, epoch, number, isStart] =
+      /^([0-9a-f]{8})-(\d+)(-start)?$/.exec(lastId) ?? [];
     const place = Number(number);
     if (epoch === this.#epoch && place <= this.#last) {
       return { place, text: "" };
     }
-    // The id is from another history, before a restart for example. Send all events; how many it missed is unknown.
+    // The id is from another history, before a restart for example, so it is unknown how many events the reader missed.
     const gap = eventText("gap", { missed: null });
+    // This reader has asked only for new events, and those in this history may be older than its first request.
+    if (isStart) return { place: this.#last, text: gap + start };
     return { place: 0, text: epoch === undefined ? "" : gap };
   }
 }
