@@ -64,6 +64,7 @@ By default the server listens on \`127.0.0.1:8080\`, or on the next free port up
 | REST user | user name and password (Basic) | list and add overlays, and read |
 | overlay's token | \`x-session-token\`, \`Authorization: Bearer\`, or Basic with the overlay's name | everything in that overlay |
 | read token | \`Authorization: Bearer\` or \`x-session-token\` | read everything but tokens |
+| metrics token | \`Authorization: Bearer\` or \`x-session-token\` | read only \`/metrics\` |
 | commands of the node's user on its host | a [stored token](security.md#the-token-for-commands), as \`Authorization: Bearer\` | everything |
 
 There are no default passwords. If you set none and standard error is a terminal, the command generates them and prints

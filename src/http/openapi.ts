@@ -99,19 +99,21 @@ const securitySchemes = {
   token: {
     type: "http",
     scheme: "bearer",
-    description: "An overlay's token, or the read token.",
+    description: "An overlay's token, the read token or the metrics token.",
   },
   session: {
     type: "apiKey",
     in: "header",
     name: "x-session-token",
-    description: "An overlay's token, or the read token.",
+    description: "An overlay's token, the read token or the metrics token.",
   },
 };
 
 const scopes: Readonly<Record<Scope, string>> = {
   public: "everyone.",
   read: "the superuser, the REST user and the read token.",
+  metrics:
+    "the superuser, the REST user, the read token and the metrics token.",
   rest_user: "the REST user and the superuser.",
   superuser: "the superuser.",
   overlay: "the overlay's token and the superuser.",
@@ -224,8 +226,13 @@ const loginRefusals: Refusals = {
     "The credentials are wrong, after too many failed logins. `retry-after` says how long to wait.",
 };
 
-/** Scopes that only configured users and the read token can have. */
-const userScopes: readonly Scope[] = ["read", "rest_user", "superuser"];
+/** Scopes that only configured users and tokens can have. */
+const userScopes: readonly Scope[] = [
+  "read",
+  "metrics",
+  "rest_user",
+  "superuser",
+];
 
 const userRefusals: Refusals = { 412: "No configured user may do this." };
 

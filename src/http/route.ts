@@ -13,11 +13,12 @@ export type Schema = v.GenericSchema;
 
 /**
  * Who may call a route: `read` means both users and the read token, `overlay` the token of the overlay in the path, and
- * `overlay_read` any of these. The superuser may call every route.
+ * `overlay_read` any of these. `metrics` adds the metrics token to `read`. The superuser may call every route.
  */
 export type Scope =
   | "public"
   | "read"
+  | "metrics"
   | "rest_user"
   | "superuser"
   | "overlay"

@@ -2,12 +2,20 @@ import assert from "node:assert/strict";
 import type { Scope } from "../../src/http/route.ts";
 import { routes } from "../../src/http/routes/mod.ts";
 import { delayedMax, freeFailures } from "../../src/http/access/logins.ts";
-import { as, basic, office, RestWorld } from "./rest_world.ts";
+import {
+  as,
+  basic,
+  office,
+  RestWorld,
+  type Sent,
+  users,
+} from "./rest_world.ts";
 
 /** The users that may call the routes of each scope. */
 const allowed: Readonly<Record<Scope, readonly string[]>> = {
-  public: ["nobody", "rest", "root", "reader", "owner", "other"],
+  public: ["nobody", "rest", "root", "reader", "scraper", "owner", "other"],
   read: ["rest", "root", "reader"],
+  metrics: ["rest", "root", "reader", "scraper"],
   rest_user: ["rest", "root"],
   superuser: ["root"],
   overlay: ["root", "owner"],
@@ -184,4 +192,15 @@ Deno.test("no response and no event contains a password", async () => {
   for (const hidden of ["the-wrong-one", "rest-password", "horse", "hush"]) {
     assert(!texts.some((text) => text.includes(hidden)), hidden);
   }
+});
+
+Deno.test("a node with only a metrics token serves its metrics, and says what other routes lack", async () => {
+  await using world = await RestWorld.start({
+    metrics_token: users.metrics_token,
+  });
+  const statusOf = async (path: string, who: Sent["as"] = {}) =>
+    (await world.ask("GET", path, { as: who })).status;
+  assert.equal(await statusOf("/metrics", as.scraper), 200);
+  assert.equal(await statusOf("/metrics"), 401);
+  assert.equal(await statusOf("/v1/events", as.scraper), 412);
 });

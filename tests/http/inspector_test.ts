@@ -153,6 +153,19 @@ Deno.test("all users who may read can open the inspector, and the superuser can 
   assert.deepEqual(json.viewer, { name: "reader", may: nothing });
 });
 
+Deno.test("the metrics token gives no access to the inspector", async () => {
+  await using world = await started();
+  const token = users.metrics_token;
+  const refused = await call(world, "POST", "/inspector/login", {
+    json: { token },
+    headers: own,
+  });
+  assert.equal(refused.status, 403);
+  const linked = await call(world, "GET", `/?token=${token}`);
+  assert.equal(linked.headers.get("set-cookie"), null);
+  assert.equal((await about(world, as.scraper)).status, 403);
+});
+
 Deno.test("an overlay's token gives no access to the inspector", async () => {
   await using world = await started();
   const { "x-session-token": secret = "" } = await world.overlay(

@@ -25,6 +25,7 @@ export const users = {
   rest_user: { username: "rest", password: "rest-password" },
   superuser: { username: "root", password: "root-password" },
   read_token: "read-token-of-at-least-32-characters",
+  metrics_token: "metrics-token-of-at-least-32-characters",
 } satisfies HttpSettings;
 
 /** A secret that no response may contain. */
@@ -51,6 +52,7 @@ export const as = {
   rest: basic("rest", "rest-password"),
   root: basic("root", "root-password"),
   reader: { authorization: `Bearer ${users.read_token}` },
+  scraper: { authorization: `Bearer ${users.metrics_token}` },
 } satisfies Record<string, As>;
 
 /** Authenticates with an overlay's token. */

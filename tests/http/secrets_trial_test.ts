@@ -154,7 +154,7 @@ class Viewer {
 
   async readRest(): Promise<void> {
     for (const { method, path, scope } of routes) {
-      if (!/read|public/.test(scope)) continue;
+      if (!/read|metrics|public/.test(scope)) continue;
       assert.equal(method, "GET", `Give ${path} a body in this test`);
       const filled = path.replace(":overlay", "office").replace(":window", "60")
         .replace(/chart$/, "chart?path=actors");

@@ -14,7 +14,7 @@ import { type Host, type RunningProcess, segment } from "../support/netns.ts";
 import "../support/node_process.ts";
 
 const root = new URL("../../", import.meta.url);
-const READ_TOKEN = "0123456789abcdef".repeat(4);
+const METRICS_TOKEN = "0123456789abcdef".repeat(4);
 
 Deno.test({
   name:
@@ -64,7 +64,13 @@ Deno.test({
   const metrics = `http://${pods[1]!.address}:8080/metrics`;
   await assert.rejects(get(metrics), /401/);
   assert.match(
-    await server!.run(["curl", "-sSf", "--oauth2-bearer", READ_TOKEN, metrics]),
+    await server!.run([
+      "curl",
+      "-sSf",
+      "--oauth2-bearer",
+      METRICS_TOKEN,
+      metrics,
+    ]),
     /^rookery_connections.* 1$/m,
   );
   first.kill("SIGTERM");
@@ -100,7 +106,7 @@ function startPod(
   const cwd = fileURLToPath(new URL("docs/examples/service", root));
   return pod.spawn([Deno.execPath(), ...args], {
     cwd,
-    env: { READ_TOKEN, HOSTNAME: pod.address },
+    env: { METRICS_TOKEN, HOSTNAME: pod.address },
   });
 }
 

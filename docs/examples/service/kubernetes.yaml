@@ -71,9 +71,9 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: status.podIP
-            - name: READ_TOKEN
+            - name: METRICS_TOKEN
               valueFrom:
-                secretKeyRef: { name: rookery, key: read-token }
+                secretKeyRef: { name: rookery, key: metrics-token }
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

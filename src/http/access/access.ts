@@ -100,12 +100,19 @@ export class Access {
 
   /** Throws 412, as gossiperl does, if no configured user could call the route. */
   #requireUser(scope: Route["scope"]): void {
-    const { superuser, rest_user, read_token } = this.#parts.settings;
+    const { superuser, rest_user, read_token, metrics_token } =
+      this.#parts.settings;
+    const hasReader = superuser || rest_user || read_token;
     const isMissing = scope === "superuser" && !superuser ||
       scope === "rest_user" && !rest_user ||
-      scope === "read" && !superuser && !rest_user && !read_token;
+      scope === "read" && !hasReader ||
+      scope === "metrics" && !hasReader && !metrics_token;
     if (isMissing) {
-      const who = scope === "read" ? "user and no read token" : scope;
+      const who = scope === "read"
+        ? "user and no read token"
+        : scope === "metrics"
+        ? "metrics_token"
+        : scope;
       throw new Problem(
         412,
         `This node has no ${who}: add one to the http settings`,
@@ -126,6 +133,8 @@ function isAllowed(
   switch (scope) {
     case "read":
       return mayRead;
+    case "metrics":
+      return mayRead || kind === "scraper";
     case "overlay_read":
       return mayRead || isOwner;
     case "overlay":
@@ -140,6 +149,7 @@ function isAllowed(
 const titles: Partial<Record<Principal["kind"], string>> = {
   overlay: "overlay's token",
   reader: "read token",
+  scraper: "metrics token",
 };
 
 function unauthorized(detail: string): Problem {

@@ -14,7 +14,7 @@ export type Credentials =
   | { readonly token: string };
 
 export type Principal =
-  | { readonly kind: "superuser" | "rest_user" | "reader" }
+  | { readonly kind: "superuser" | "rest_user" | "reader" | "scraper" }
   | { readonly kind: "overlay"; readonly overlay: string };
 
 /** Reads gossiperl's header, or else `Authorization`. Returns `malformed` for unsupported schemes and invalid values. */
@@ -52,7 +52,10 @@ function basicOf(base64: string): Credentials | undefined {
 /** Checks all users and tokens, right or wrong, so that the time reveals nothing. */
 export function principalOf(
   given: Credentials,
-  settings: Pick<ResolvedHttp, "superuser" | "rest_user" | "read_token">,
+  settings: Pick<
+    ResolvedHttp,
+    "superuser" | "rest_user" | "read_token" | "metrics_token"
+  >,
   tokens: OverlayTokens,
 ): Principal | undefined {
   const found: Principal[] = [];
@@ -70,10 +73,10 @@ export function principalOf(
   if (overlay !== undefined && (user === undefined || user === overlay)) {
     found.push({ kind: "overlay", overlay });
   }
-  const { read_token } = settings;
-  const isReader = same(shown, read_token?.reveal() ?? "");
-  if (user === undefined && read_token && isReader) {
-    found.push({ kind: "reader" });
+  for (const kind of ["reader", "scraper"] as const) {
+    const token = settings[kind === "reader" ? "read_token" : "metrics_token"];
+    const isRight = same(shown, token?.reveal() ?? "");
+    if (user === undefined && token && isRight) found.push({ kind });
   }
   return found[0];
 }

@@ -144,11 +144,11 @@ export class InspectorLogin {
             : undefined,
       )
     );
-    if (principal.kind === "overlay") {
-      throw new Problem(
-        403,
-        "An overlay's token gives no access to the inspector",
-      );
+    if (principal.kind === "overlay" || principal.kind === "scraper") {
+      const token = principal.kind === "overlay"
+        ? "An overlay's"
+        : "The metrics";
+      throw new Problem(403, `${token} token gives no access to the inspector`);
     }
     const id = this.#sessions.begin(principal, this.#nameOf(principal));
     return cookie.header([id, ...this.#otherIds(request)], request);
