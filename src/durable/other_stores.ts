@@ -13,7 +13,7 @@ import type { About } from "./cluster/peers.ts";
 const TRANSACTION_WAIT_MS = 1_000;
 
 interface Lookup {
-  readonly isElsewhere: Promise<boolean>;
+  readonly done: Promise<void>;
   /** Whether the store has answered within `TRANSACTION_WAIT_MS`. */
   isTimely?: Promise<boolean>;
 }
@@ -23,13 +23,18 @@ export class OtherStores {
   readonly #clock: Clock;
   /** Those that are under way, by type. Callers share one, so that they keep their order, and many transactions wait only once. */
   readonly #lookups = new Map<string, Lookup>();
+  /** The types whose hosts used another store at the latest lookup that the store has answered. */
+  readonly #elsewhere = new Set<string>();
 
   constructor(links: DirectoryLinks, clock: Clock) {
     this.#links = links;
     this.#clock = clock;
   }
 
-  /** Whether a type has connected hosts whose stores work, and none is known to have used the store of this node. */
+  /**
+   * Whether a type has connected hosts whose stores work, and none is known to have used the store of this node. Once that was
+   * so, it holds until a host uses this store, even while none is connected or the leases can't be read.
+   */
   async has(
     type: string,
     replica: Replica,
@@ -38,33 +43,36 @@ export class OtherStores {
     const { host, lease } = replica;
     const running = this.#lookups.get(type);
     const isClear = host.types.has(type) || lease.isShared(type) ||
-      this.#links.takersOf(type).length === 0;
+      this.#links.takersOf(type).length === 0 && !this.#elsewhere.has(type);
     if (isClear && !running) return false;
     const lookup = running ?? {
-      isElsewhere: this.#read(type, replica).finally(() =>
-        this.#lookups.delete(type)
-      ),
+      done: this.#read(type, replica).finally(() => this.#lookups.delete(type)),
     };
     this.#lookups.set(type, lookup);
-    if (!isInTransaction) return await lookup.isElsewhere && !isClear;
-    lookup.isTimely ??= waitUpTo(
-      lookup.isElsewhere,
-      TRANSACTION_WAIT_MS,
-      this.#clock,
-      TRANSACTION_WAIT_MS,
-    );
-    return await lookup.isTimely && await lookup.isElsewhere && !isClear;
+    if (isInTransaction) {
+      lookup.isTimely ??= waitUpTo(
+        lookup.done,
+        TRANSACTION_WAIT_MS,
+        this.#clock,
+        TRANSACTION_WAIT_MS,
+      );
+    }
+    await (isInTransaction ? lookup.isTimely : lookup.done);
+    return this.#elsewhere.has(type) && !isClear;
   }
 
-  async #read(type: string, { access }: Replica): Promise<boolean> {
+  async #read(type: string, { access }: Replica): Promise<void> {
     const nodes = this.#links.hostsOf(type);
     // A host may have started since the latest renewal. No lease has an empty id, so this only reads them.
     const leases = await access.store.renewLease("", "").catch((error) => {
       access.health.failed("lease", error);
     });
-    return leases?.every(({ about }) => {
+    if (!leases) return;
+    const isElsewhere = leases.every(({ about }) => {
       const { node, types }: About = JSON.parse(about);
       return !nodes.includes(node) && !types.some(([name]) => name === type);
-    }) ?? false;
+    });
+    if (isElsewhere) this.#elsewhere.add(type);
+    else this.#elsewhere.delete(type);
   }
 }

@@ -109,6 +109,45 @@ Deno.test("enqueue rejects while the only host uses another store, and works onc
   assert.deepEqual(await addToAll(fleet, web), Array(20).fill(2));
 });
 
+Deno.test("enqueue goes on rejecting while the host on another store is away, until one has this store", async () => {
+  const fleet = new Fleet(true), web = await fleet.start({ hosts: false });
+  const old = await fleet.start({ durable: { store: new MemoryStore() } });
+  await addToAll(fleet, web);
+  const enqueue = () =>
+    fleet.sim.settle(web.node.actor("counter", "1").enqueue({ type: "add" }));
+  await assert.rejects(enqueue(), /use another store/);
+  await fleet.sim.settle(old.node.stop());
+  await fleet.pass(6_000);
+  await assert.rejects(enqueue(), /use another store/);
+  web.link.fails = (method) => method === "renewLease";
+  await assert.rejects(enqueue(), /use another store/);
+  web.link.fails = () => false;
+  await fleet.start();
+  await fleet.pass(2_000);
+  await enqueueToAll(fleet, web);
+});
+
+Deno.test("a transaction that can't wait for the check of the store gets the result of the last one", async () => {
+  const fleet = new Fleet(true), web = await fleet.start({ hosts: false });
+  await fleet.start({ durable: { store: new MemoryStore() } });
+  await addToAll(fleet, web);
+  const renewLease = fleet.store.renewLease!.bind(fleet.store);
+  fleet.store.renewLease = async (id, about) => {
+    if (id === "") {
+      await new Promise<void>((end) => fleet.sim.clock.setTimeout(end, 1_500));
+    }
+    return await renewLease(id, about);
+  };
+  const transaction = () => assert.fail("a statement");
+  const enqueue = () =>
+    fleet.sim.settle(
+      web.node.actor("counter", "1").enqueue({ type: "add" }, { transaction }),
+    ).then(String, String);
+  assert.doesNotMatch(await enqueue(), /use another store/);
+  await fleet.pass(1_000);
+  assert.match(await enqueue(), /use another store/);
+});
+
 Deno.test("enqueue works before the caller has seen the lease of a connected host", async () => {
   const fleet = new Fleet(true), web = await fleet.start({ hosts: false });
   web.link.fails = (method) => method === "renewLease";
