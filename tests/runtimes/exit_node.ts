@@ -41,6 +41,13 @@ if (isHost) {
   node.spawn("counter", counter);
   console.log("ready");
 } else {
+  if (steps.includes("logs")) {
+    addEventListener("error", () => {});
+    addEventListener("unhandledrejection", () => {});
+  }
+  if (steps.includes("survives")) {
+    addEventListener("error", (event) => event.preventDefault());
+  }
   await node.connect(`${transport}@127.0.0.1`);
   const actor = node.actor("counter");
   await actor.snapshot();
@@ -69,6 +76,12 @@ if (isHost) {
         throw new Error("handled");
       });
     },
+    // These two have added their listeners before the connection opened.
+    logs: () => {},
+    survives: () =>
+      queueMicrotask(() => {
+        throw new Error("handled");
+      }),
     ask: () => actor.snapshot(),
   };
   for (const step of steps) {

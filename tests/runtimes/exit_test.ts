@@ -29,6 +29,9 @@ const denoScripts = [
   "durable 10 tick 100000 tick 10 reject",
   "durable 10 tick 100000 tick 10 throw",
   "durable 100000 harmless ask 100000 handled ask 10",
+  "logs 10 tick 100000 tick 10 throw",
+  "logs 10 tick 100000 tick 10 reject",
+  "100000 survives ask 10",
 ];
 
 Deno.test({

@@ -10,6 +10,7 @@
 import { Socket } from "node:net";
 import { concat } from "../../wire/bytes.ts";
 import { afterMicrotasks } from "../async_context.ts";
+import { runAllAtError } from "../at_exit.ts";
 import { letsPass } from "../rejections.ts";
 
 /** Node's and Bun's handle of a socket. */
@@ -71,8 +72,10 @@ export function mayHandle(error: Event): boolean {
   const isWatched = isRejection
     ? letsPass(error.reason)
     : has("uncaughtExceptionMonitor");
-  const { length } = Socket.getEventListeners(globalThis, error.type);
-  return length > (isWatched ? 2 : 1) || has("uncaughtException") ||
+  const listeners = Socket.getEventListeners(globalThis, error.type);
+  const mayFollow = listeners.at(-1) !== runAllAtError &&
+    listeners.length > (isWatched ? 2 : 1);
+  return error.defaultPrevented || mayFollow || has("uncaughtException") ||
     isRejection && has("unhandledRejection");
 }
 
