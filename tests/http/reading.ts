@@ -12,7 +12,7 @@ export interface StreamEvent {
   readonly data?: string;
 }
 
-interface Reading {
+export interface Reading {
   /** The next chunk of text; undefined at the end. */
   text(): Promise<string | undefined>;
   /** The next `count` events, or fewer if the stream ends. */

@@ -6,7 +6,13 @@ import {
   postpone,
   reply,
 } from "rookery";
-import { assign, createMachine, fromCallback } from "xstate";
+import {
+  type AnyEventObject,
+  assign,
+  createMachine,
+  fromCallback,
+  type MachineContext,
+} from "xstate";
 import { multicast } from "../overlays/worlds.ts";
 import { type Actor, type Cluster, kinds, testKinds, upTo } from "./cluster.ts";
 
@@ -22,12 +28,18 @@ function roomIn({ kind }: Cluster): number {
 /** Logs what it takes. While it is busy, it postpones `types`. */
 function listener(types: readonly string[], other = fromCallback(() => {})) {
   const log = {
-    actions: assign(({ context, event }) => ({
+    actions: assign<
+      MachineContext,
+      AnyEventObject,
+      undefined,
+      AnyEventObject,
+      never
+    >(({ context, event }) => ({
       log: [...context.log, event.n ?? "gap"],
     })),
   };
   return createMachine({
-    context: { log: [] },
+    context: { log: [] } as MachineContext,
     invoke: [
       { src: fromOverlay(bus, ["scan.*", "rookery.missed"]) },
       { src: other },

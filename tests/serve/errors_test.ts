@@ -309,7 +309,7 @@ Deno.test("refused origins don't crowd other errors out of the log", async () =>
 
 Deno.test("a view with a reserved name still serves its other fields", async () => {
   await using world = await served({}, {
-    view: () => ({ total: 1, status: "paid" }),
+    view: (): object => ({ total: 1, status: "paid" }),
   });
   const actor = world.client().actor("account", "1");
   const shown = await world.settle(actor.snapshot());
