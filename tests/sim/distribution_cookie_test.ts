@@ -137,3 +137,21 @@ scenario(
     });
   },
 );
+
+scenario(
+  "a request for an unknown actor says so if discovery has found nobody",
+  async (seed) => {
+    const more = [
+      ". No other node is connected. If one should be, run `rookery doctor`",
+      "",
+    ];
+    for (const count of [1, 2]) {
+      await using formed = await cluster(count, { seed }, connecting());
+      const { sim, members: [a] } = formed;
+      const asking = a!.node.actor("cart").ask({ type: "total" });
+      await assert.rejects(settled(sim, asking), {
+        message: `cart is not running (waited 5000 ms)${more[count - 1]}`,
+      });
+    }
+  },
+);

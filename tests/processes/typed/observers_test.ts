@@ -17,7 +17,7 @@ function withHandles() {
   const handles = {
     ...node,
     listenerFailed: (error: unknown) => void errors.push(error),
-    unreachable: () => [],
+    unreachable: () => "",
     keyAdvice: () => undefined,
   };
   const handleOf = (name: string, target: Target = { name, node: "a@h" }) =>
