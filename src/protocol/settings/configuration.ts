@@ -10,6 +10,7 @@ import * as v from "valibot";
 import {
   type Finding,
   findingsOf,
+  isObject,
   notAList,
   settingsObject,
 } from "./checks.ts";
@@ -212,8 +213,4 @@ function asWritten(
     restNames[name] === setting && Object.hasOwn(given, name)
   );
   return name === undefined ? path : [name, ...deeper];
-}
-
-function isObject(given: unknown): given is Unchecked {
-  return typeof given === "object" && given !== null && !Array.isArray(given);
 }
