@@ -19,6 +19,7 @@ import {
   assign,
   createMachine,
   fromPromise,
+  sendTo,
 } from "xstate";
 import { Enqueued } from "../../src/durable/caller/enqueued.ts";
 import { DataRefused } from "../../src/durable/store/append_rows.ts";
@@ -197,6 +198,84 @@ for (const kind of ["promise", "limited promise", "durable child"]) {
     assert.equal(charges, 0);
   });
 }
+
+/** Has ten hours for two children, and notes what it gets in that time. */
+const foreman = machineOf({
+  context: { n: [] },
+  on: { look: { actions: () => {} } },
+  initial: "open",
+  states: {
+    open: {
+      after: { [10 * hourMs]: "closed" },
+      invoke: ["a", "b"].map((id) => ({
+        id,
+        src: "part",
+        input: ({ self }: any) => ({ id, parent: self }),
+        onDone: { actions: note(() => `${id} done`) },
+      })),
+      on: { add: { actions: note(({ id = "add" }) => id) } },
+    },
+    closed: {},
+  },
+}, { part: fromDurable("part") });
+
+function note(textOf: (event: any) => string) {
+  return assign({
+    n: ({ context, event }: any) => [...context.n, textOf(event)],
+  });
+}
+
+const part = machineOf({
+  context: ({ input }: any) => input,
+  initial: "busy",
+  states: {
+    busy: {
+      on: {
+        finish: "done",
+        report: {
+          actions: sendTo(
+            ({ context }: any) => context.parent,
+            ({ context }: any) => ({ type: "add", id: context.id }),
+          ),
+        },
+      },
+    },
+    done: { type: "final" },
+  },
+});
+
+testStores(
+  "after an outage of a parent, its deadline follows what its children sent in time",
+  async (at) => {
+    const keys: Record<string, string> = {};
+    const tell = (type: string, id: string) => (node: Node) => {
+      node.host("part", part);
+      return node.actor("part", keys[id]!).ask({ type }, patient);
+    };
+    await at(0, async (node) => {
+      node.host("part", part);
+      const parent = hosted(node, foreman);
+      await parent.create();
+      while (await node.count("part") < 2) await look(parent);
+      for (const { key } of (await node.list("part")).actors) {
+        keys[(await node.actor("part", key).snapshot()).context.id] = key;
+      }
+    });
+    await at(5, tell("report", "b"));
+    await at(6, (node) => enqueue(node, "add"));
+    await at(7, tell("report", "a"));
+    await at(8, tell("finish", "a"));
+    await at(11, tell("finish", "b"));
+    await at(12, async (node) => {
+      node.host("part", part);
+      const parent = hosted(node, foreman);
+      const expected = ["closed", ["b", "add", "a", "a done"]];
+      assert.deepEqual(await look(parent), expected);
+      while (await node.count("part") > 0) await look(parent);
+      assert.deepEqual(await look(parent), expected);
+    });
+  },
+);
 
 for (const restarts of [false, true]) {
   testStores(

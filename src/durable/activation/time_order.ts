@@ -1,8 +1,8 @@
 /**
  * Decides which of an actor's timers and items must wait, so that they go in the order of their times.
  *
- * An inbox event has the time at which it was sent, and any other item that of its arrival. Inbox events keep their order
- * among themselves, and so do the other items. A call that follows an `enqueue` has no time until that event has been read.
+ * An inbox event or a fetched signal has the time of its sending, and any other item that of its arrival. Inbox events keep
+ * their order, and so do the other items. A call that follows an `enqueue` has no time until that event has been read.
  *
  * @module
  */
@@ -60,6 +60,11 @@ export class TimeOrder {
   /** When a sender has enqueued an event that may still wait, although it has had an answer since. */
   passedBy(from: string): number | undefined {
     return this.#passed?.get(from);
+  }
+
+  /** Whether a timer was missed since the latest read began, so that the next one must fetch the signals of children too. */
+  hasMissed({ deadlineMs }: LoadedActor, wallMs: number): boolean {
+    return deadlineMs > this.#read.atMs && deadlineMs < wallMs - MISSED_MS;
   }
 
   beginRead(atMs: number): void {
