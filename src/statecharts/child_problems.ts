@@ -14,7 +14,7 @@ import {
   machinesIn,
   nodesOf,
 } from "../xstate/machine_nodes.ts";
-import type { Logic } from "../xstate/private_types.ts";
+import type { Logic, Ref } from "../xstate/private_types.ts";
 
 const SNAPSHOT = "xstate.snapshot.";
 
@@ -23,30 +23,26 @@ const advice =
 
 /** Lists the problems of a machine and its ordinary child machines, each with its place. */
 export function childProblemsOf(root: AnyStateMachine): readonly string[] {
-  return machinesIn(root).flatMap((machine) => {
-    const nodes = nodesOf(machine), types = childTypesOf(machine);
-    const own = nodes.flatMap((node) => problemsIn(machine, node));
-    // What `enqueueActions` or `assign` spawns can't be seen, but it is durable if the machine has nothing else to spawn.
-    const spawnsOnlyChildren = types.length > 0 && !types.includes(undefined);
-    if (own.length > 0 || !spawnsOnlyChildren) return own;
-    return nodes.flatMap(({ id, transitions }) =>
-      [...transitions.keys()].filter((type) => type.startsWith(SNAPSHOT)).map(
-        (type) =>
-          `${id}, on ${type}: syncSnapshot doesn't get the states of a durable child. ${advice}`,
-      )
+  return machinesIn(root).flatMap((machine) =>
+    nodesOf(machine).flatMap((node) => problemsIn(machine, node))
+  );
+}
+
+/** What `assign` or `enqueueActions` spawns shows only in a step. The option is harmless unless a transition waits for it. */
+export function snapshotErrorOf(ref: Ref): TypeError | undefined {
+  const isAwaited = ref._syncSnapshot &&
+    nodesOf(ref._parent!.logic as unknown as AnyStateMachine).some((node) =>
+      [ref.id, "*"].some((id) => node.transitions.has(SNAPSHOT + id))
     );
-  });
+  const problem = "syncSnapshot doesn't get the states of the durable child";
+  if (isAwaited) return new TypeError(`${problem} ${ref.id}. ${advice}`);
 }
 
 /** Lists the types of the durable children that a machine or its ordinary child machines can start. */
 export function childTypesIn(root: AnyStateMachine): readonly string[] {
-  const types = new Set(machinesIn(root).flatMap(childTypesOf));
-  return [...types].filter((type) => type !== undefined);
-}
-
-/** Has undefined for each logic of an ordinary child. */
-function childTypesOf(machine: AnyStateMachine): (string | undefined)[] {
-  return childLogicsOf(machine).map(([, logic]) => childTypeOf({ logic }));
+  const types = machinesIn(root).flatMap(childLogicsOf)
+    .flatMap(([, logic]) => childTypeOf({ logic }) ?? []);
+  return [...new Set(types)];
 }
 
 function problemsIn(

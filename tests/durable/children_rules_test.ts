@@ -549,7 +549,7 @@ Deno.test("host refuses to wait for snapshots that a durable child doesn't send"
     [{ invoke: { src: "inner" } }, { inner }, /onSnapshot/],
     [{ entry: watch }, { child }, /syncSnapshot/],
     [{ on: { go: { actions: "watch" } } }, { child }, /syncSnapshot/],
-    [{ on }, { child }, /syncSnapshot/],
+    [{ on }, { child }],
     [{ on }, { child, plain }],
     [{ invoke: [{ src: "plain", onSnapshot }, { src: "child" }] }, {
       child,
@@ -562,6 +562,28 @@ Deno.test("host refuses to wait for snapshots that a durable child doesn't send"
       node.host(`m${at}`, createMachine(config as never, parts as never));
     if (expected) assert.throws(host, expected, `machine ${at}`);
     else host();
+  }
+});
+
+Deno.test("a step fails if it spawns a durable child whose snapshots its machine expects", async () => {
+  const fleet = new Fleet(), { node } = await fleet.start();
+  const actors = { child: fromDurable("child"), plain: createMachine({}) };
+  const cases = [
+    ["child", "xstate.snapshot.*", true],
+    ["child", "xstate.snapshot.it", true],
+    ["child", "xstate.snapshot.other", false],
+    ["child", "*", false],
+    ["plain", "xstate.snapshot.*", false],
+  ] as const;
+  for (const [at, [src, type, isRefused]] of cases.entries()) {
+    const entry = assign(({ spawn }) => (
+      { ref: spawn(src, { id: "it", syncSnapshot: true }) }
+    ));
+    const config = { entry, on: { [type]: { actions: () => {} } } };
+    node.host(`m${at}`, createMachine(config as never, { actors }));
+    const created = fleet.sim.settle(node.actor(`m${at}`, "1").create());
+    if (isRefused) await assert.rejects(created, /syncSnapshot.*`self`/);
+    else await created;
   }
 });
 
