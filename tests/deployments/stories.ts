@@ -30,11 +30,20 @@ const buy = {
   ],
 };
 
+const charged = ({ balance, fee, plan }: any) =>
+  balance - (plan ?? { fee }).fee;
+
+const charge: any = {
+  actions: assign(({ context }: any) => ({ balance: charged(context) })),
+};
+
+const average: any = { actions: assign({ balance: () => 0 / 0 }) };
+
 function machine(context: any, version?: string): any {
   return createMachine({
     ...version && { version },
     context,
-    on: { set, buy },
+    on: { set, buy, charge, average },
   });
 }
 
@@ -55,7 +64,10 @@ function handlers(context: any, version = "1"): any {
       set: ({ context }, { fields }: any) => Object.assign(context, fields),
       redeem: ({ context }) => delete context.voucher,
     },
-    work: { buyLater: buy },
+    work: {
+      buyLater: buy,
+      charge: ({ context }) => context.balance = charged(context),
+    },
   });
 }
 
@@ -76,12 +88,21 @@ const isRefused = (type: string, reason: RegExp) => (actor: Calls) =>
 
 const nan = /missing field context\.points into NaN.*migrate/;
 
+const lacks = (field: string) => async (actor: Calls) => {
+  const reason =
+    `context.balance into NaN.* lacks context.${field}\\b.*migrate`;
+  await isRefused("charge", new RegExp(reason))(actor);
+  assert.equal((await actor.context()).balance, 5);
+};
+
 /** Options whose `migrate` converts the contexts of the major version 1. */
 const converting = (convert: (context: any) => object) => ({
-  migrate: (stored: any, version: string) =>
-    parseInt(version) === 1
+  migrate(stored: any, version: string) {
+    if (parseInt(version) > 2) throw new Error(`Unknown version ${version}`);
+    return parseInt(version) === 1
       ? { ...stored, context: convert(stored.context) }
-      : stored,
+      : stored;
+  },
 });
 
 const toCents = converting((old) => ({ ...old, balance: old.balance * 100 }));
@@ -178,6 +199,39 @@ export const stories: Record<string, readonly Deployment[]> = {
   "NaN is refused in an item of a list": [
     [cart, {}, visit],
     [cart, {}, isRefused("more", /context\.items\[\]\.count into NaN/)],
+  ],
+  "a new field doesn't turn another one into NaN": [
+    [machine(() => ({ balance: 5 }), "1"), {}, visit],
+    [machine(() => ({ balance: 5, fee: 1 }), "1"), {}, lacks("fee")],
+    [machine({ balance: 5, fee: 1 }, "1"), {}, async (actor) => {
+      await actor.ask("charge");
+      await has({ balance: 4, fee: 1 })(actor);
+    }],
+  ],
+  "nor does one from the input, in work": [
+    [handlers(() => ({ balance: 5 })), {}, visit],
+    [
+      handlers(({ input }: any) => ({ balance: 5, fee: input.fees.at(0) * 2 })),
+      {},
+      lacks("fee"),
+    ],
+  ],
+  "nor does a nested one": [
+    [machine({ balance: 5, plan: {} }), {}, visit],
+    [machine({ balance: 5, plan: { fee: 1 } }), {}, lacks("plan.fee")],
+  ],
+  "a number may become NaN if no number is missing, except for some inputs": [
+    [machine(() => ({ balance: 5 })), {}, visit],
+    [
+      machine(({ input }: any) => (
+        { balance: 5, note: "", ...input?.isTrial && { days: 14 } }
+      )),
+      {},
+      async (actor) => {
+        await actor.ask("average");
+        await has({ balance: NaN })(actor);
+      },
+    ],
   ],
   "a NaN from an event, or in a field that exists, is data": [
     [machine({ points: undefined }), {}, sets({ reading: NaN })],
