@@ -44,3 +44,38 @@ Deno.test("each stored actor gets its own copy of a new field", async () => {
   }
   assert.deepEqual(await all.storedOf("2"), { tags: ["new"] });
 });
+
+Deno.test("host refuses a migrate that reads the version, and takes those of the future", async () => {
+  await using all = new SavingNodes();
+  const convert = ({ context, ...stored }: any) => ({
+    ...stored,
+    context: { names: context.name.split(" "), cents: context.euros * 100 },
+  });
+  const careless = [
+    (stored: any, version: string) =>
+      version === "1" ? convert(stored) : stored,
+    (stored: any, version: string) =>
+      version === "2" ? stored : convert(stored),
+  ];
+  const careful = [
+    (stored: any, version: string) =>
+      parseInt(version) > 3 ? assert.fail("unknown") : stored,
+    (stored: any) => "name" in stored.context ? convert(stored) : stored,
+    (stored: any, _version: string) => {
+      for (let { next } = stored.context; next; next = next.next);
+      assert.fail("unknown");
+    },
+  ];
+  const second = createMachine({ version: "2" });
+  for (const own of Object.values(kinds)) {
+    for (const migrate of careless) {
+      await assert.rejects(
+        all.saving(second, { ...own, migrate }),
+        /migrate: must throw for versions that it doesn't know.*"1002"/,
+      );
+    }
+  }
+  for (const migrate of careful) await all.saving(second, { migrate });
+  // A hash shows no order of versions.
+  await all.saving(createMachine({}), { migrate: careless[0] });
+});

@@ -28,6 +28,7 @@ export function hostAll(on: Member, world: World, referee: Referee): void {
   });
   const counter = counterMachine(on, world, referee);
   const migrate = (stored: StoredState, version: string) => {
+    if (Number(version) > 2) throw new Error(`Unknown version ${version}`);
     const { [`n${version}`]: n, ...rest } = stored.context;
     return { ...stored, context: { ...rest, [`n${on.version}`]: n } };
   };

@@ -105,6 +105,7 @@ export function migrationTo(
   version: number,
 ): (state: any, from: string) => any {
   return (state, from) => {
+    if (Number(from) > 1_000) throw new Error(`Unknown version ${from}`);
     const price = state.context.price * 10 ** (version - Number(from));
     return Number(from) < version
       ? { ...state, context: { ...state.context, price } }
