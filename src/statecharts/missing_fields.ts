@@ -79,11 +79,11 @@ export function missingNumber(
   return first.find((path) => second.includes(path));
 }
 
-/** An empty and a full input, so that a field which only some inputs bring doesn't count. */
+/** An input with falsy fields and one with truthy ones, so that a field which only some inputs bring doesn't count. */
 function samplesOf(machine: AnyStateMachine): readonly unknown[] {
   const context = literalOf(machine) ?? machine.config.context;
   if (typeof context !== "function") return [context];
-  return [{}, newStandIn()].flatMap((input) => {
+  return [new Proxy({}, { get: () => 0 }), newStandIn()].flatMap((input) => {
     try {
       return [context({ input, self: newStandIn(), spawn: newStandIn() })];
     } catch {
@@ -96,8 +96,7 @@ function numbersLacking(sample: unknown, own: unknown, path: string): string[] {
   if (!isPlainObject(sample) || !isPlainObject(own)) return [];
   return Object.entries(sample).flatMap(([key, value]) => {
     if (key in own) return numbersLacking(value, own[key], `${path}.${key}`);
-    // A field from the input is undefined, or the stand-in.
-    const mayBeNumber = /number|undefined|function/.test(typeof value);
-    return mayBeNumber ? [`${path}.${key}`] : [];
+    // A field from the input may be the stand-in, which is a function.
+    return /number|function/.test(typeof value) ? [`${path}.${key}`] : [];
   });
 }

@@ -224,7 +224,7 @@ export const stories: Record<string, readonly Deployment[]> = {
     [machine(() => ({ balance: 5 })), {}, visit],
     [
       machine(({ input }: any) => (
-        { balance: 5, note: "", ...input?.isTrial && { days: 14 } }
+        { balance: 5, note: undefined, ...input?.isTrial && { days: 14 } }
       )),
       {},
       async (actor) => {
