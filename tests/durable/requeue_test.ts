@@ -126,6 +126,27 @@ for (let seed = 0; seed < 8; seed++) {
   });
 }
 
+Deno.test("endless retries and new work take turns at a rate", async () => {
+  let failures = 0;
+  await using shop: Shop = new Shop(({ step, input }) =>
+    step("call", () => {
+      if (Number(input) < 3) throw new Error(`Failure ${++failures}`);
+      shop.ran.push("call");
+    })
+  );
+  const rate = { count: 1, perMs: 1_000 };
+  const policy = { attempts: Infinity, pauseMs: 1, pauseMsMax: 1, rate };
+  const node = await shop.open(policy);
+  for (let at = 0; at < 20; at++) {
+    await shop.sim.settle(node.actor("ship", `${at}`).create(at));
+  }
+  await shop.sim.advanceAsync(20_000);
+  assert(
+    shop.ran.length >= 6 && failures >= 9,
+    `${shop.ran.length} ${failures}`,
+  );
+});
+
 Deno.test("a retry that waits for the rate holds up no stop, and can be cancelled", async () => {
   await using shop = failingShop();
   const rate = { count: 1, perMs: 60_000 };

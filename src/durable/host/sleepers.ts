@@ -3,7 +3,6 @@
  *
  * @module
  */
-import type { WorkPolicy } from "../../api/durable_work.ts";
 import type { QueueState } from "../../ports/queues.ts";
 import type { Run } from "../../statecharts/run.ts";
 import type { Lease } from "../cluster/lease.ts";
@@ -12,21 +11,18 @@ type Warn = (message: string) => void;
 
 export class Sleepers {
   readonly #queue: string;
-  readonly #policy: () => WorkPolicy;
   /** Undefined after the warning. */
   #warn: Warn | undefined;
   /** The functions in this process that have backed off. Some may be awake again. */
   readonly #runs = new Set<Run>();
 
-  constructor(queue: string, policy: () => WorkPolicy, warn?: Warn) {
+  constructor(queue: string, warn?: Warn) {
     this.#queue = queue;
-    this.#policy = policy;
     this.#warn = warn;
   }
 
   add(run: Run): void {
-    const { requeue } = this.#policy();
-    if (requeue === false || !this.#warn || this.#runs.has(run)) return;
+    if (!this.#warn || this.#runs.has(run)) return;
     this.#runs.add(run);
     run.ended.addEventListener("abort", () => this.#runs.delete(run));
   }
