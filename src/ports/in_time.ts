@@ -1,5 +1,5 @@
 /**
- * A time limit for a promise.
+ * Limits for the wait for a promise: a time, or a signal.
  *
  * @module
  */
@@ -19,4 +19,19 @@ export async function inTime<Value, Late = undefined>(
   } finally {
     clock.clearTimeout(timer);
   }
+}
+
+/** Settles like `work`, but rejects as soon as the signal aborts. */
+export function untilAborted<Result>(
+  work: PromiseLike<Result>,
+  signal: AbortSignal,
+): Promise<Result> {
+  return new Promise((resolve, reject) => {
+    const abort = (): void => reject(signal.reason);
+    if (signal.aborted) abort();
+    signal.addEventListener("abort", abort);
+    void Promise.resolve(work).then(resolve, reject).then(() =>
+      signal.removeEventListener("abort", abort)
+    );
+  });
 }

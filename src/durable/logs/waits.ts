@@ -4,23 +4,9 @@
  * @module
  */
 import type { Clock } from "../../ports/world.ts";
+import { untilAborted } from "../../ports/in_time.ts";
 
 export type Timers = Pick<Clock, "setTimeout" | "clearTimeout">;
-
-/** Settles like `work`, but rejects as soon as the signal aborts. */
-export function untilAborted<Result>(
-  work: PromiseLike<Result>,
-  signal: AbortSignal,
-): Promise<Result> {
-  return new Promise((resolve, reject) => {
-    const abort = (): void => reject(signal.reason);
-    if (signal.aborted) abort();
-    signal.addEventListener("abort", abort);
-    void Promise.resolve(work).then(resolve, reject).then(() =>
-      signal.removeEventListener("abort", abort)
-    );
-  });
-}
 
 /** Rejects as soon as the signal aborts. */
 export async function sleep(

@@ -10,6 +10,7 @@ import type { RemoteActor } from "../../api/erlang.ts";
 import type { ErlangProcess } from "../../api/erlang_events.ts";
 import type { EventTerms } from "../../protocol/erlang/event_terms.ts";
 import { format } from "../../wire/etf/mod.ts";
+import { untilAborted } from "../../ports/in_time.ts";
 
 export class ErlangProcessHandle implements ErlangProcess<any> {
   readonly #process: RemoteActor;
@@ -31,10 +32,9 @@ export class ErlangProcessHandle implements ErlangProcess<any> {
     signal?.throwIfAborted();
     const request = this.#events.write(event);
     const options = timeoutMs === undefined ? {} : { timeoutMs };
-    const answer = await abortable(
-      this.#process.call(request, options),
-      signal,
-    );
+    const call = this.#process.call(request, options);
+    // The other process can't be told of an abort, as in Erlang.
+    const answer = await (signal ? untilAborted(call, signal) : call);
     const type = this.#events.replyTo(event.type);
     if (!type) return answer;
     const value = type.read(answer);
@@ -55,18 +55,4 @@ export class ErlangProcessHandle implements ErlangProcess<any> {
   send(event: EventObject): boolean {
     return this.#process.send(this.#events.write(event));
   }
-}
-
-/** Rejects when the signal aborts. The other process can't be told, as in Erlang. */
-function abortable<Value>(
-  work: Promise<Value>,
-  signal: AbortSignal | undefined,
-): Promise<Value> {
-  if (!signal) return work;
-  return new Promise((resolve, reject) => {
-    const abort = () => reject(signal.reason);
-    signal.addEventListener("abort", abort, { once: true });
-    work.then(resolve, reject)
-      .finally(() => signal.removeEventListener("abort", abort));
-  });
 }
