@@ -78,6 +78,41 @@ testKinds(
   },
 );
 
+testKinds(
+  ["keyed", "saved", "durable"],
+  "work that runs while its machine is replaced doesn't undo the migration",
+  async (cluster) => {
+    let charges = 0;
+    const machineOf = (version: string, field: string) =>
+      fromHandlers({
+        version,
+        context: { [field]: 5 },
+        work: {
+          async pay({ context, step }) {
+            await step("charge", () => ++charges);
+            await step("wait", () => cluster.sleep(1_000));
+            context[field]! *= 2;
+          },
+        },
+      });
+    const { node, actor } = await alone(cluster, machineOf("1", "euros"));
+    await cluster.meet();
+    const paid = actor.ask({ type: "pay" });
+    await cluster.advance(500);
+    cluster.host(node, machineOf("2", "cents"), {
+      replace: true,
+      migrate: (stored: any) => ({
+        ...stored,
+        context: { cents: stored.context.euros * 100 },
+      }),
+    });
+    await cluster.settle(paid);
+    await cluster.advance(2_000);
+    assert.deepEqual(await cluster.contextOf(actor), { cents: 1_000 });
+    assert.equal(charges, 1);
+  },
+);
+
 function parentOf(child: any) {
   return createMachine({
     initial: "open",
