@@ -194,7 +194,7 @@ const wrongNodes: [what: string, settings: unknown, problem: string][] = [
   [
     "a text",
     "x",
-    'settings: given "x"; allowed: an object, the settings of a node',
+    "settings: given a text; allowed: an object, the settings of a node",
   ],
   [
     "a list",
@@ -377,3 +377,34 @@ function errorOf(settings: unknown): SettingsError {
   }
   assert.fail("these settings were accepted");
 }
+
+Deno.test("a text in place of an object isn't repeated, since it may be that object's secret", () => {
+  const refused = [
+    ["http.superuser", { http: { superuser: `root:${hidden}` } }],
+    ["overlays.town", { overlays: { town: hidden } }],
+    ["distribution", { distribution: hidden }],
+    ["distribution.allow", { distribution: { cookie: "c", allow: hidden } }],
+  ] as const;
+  for (const [name, settings] of refused) {
+    assert.throws(() => resolveSettings(settings as never), {
+      message: new RegExp(`^${name}: given a text; allowed: an object`),
+    });
+  }
+});
+
+Deno.test("white space around a token is removed, since no request could present it", () => {
+  const token = "t".repeat(32), blank = " ".repeat(32);
+  const { http } = resolveSettings({
+    http: {
+      read_token: `${token}\n`,
+      metrics_token: new Secret(` ${token}\r\n`),
+      inspector_token: blank,
+    },
+  });
+  assert.deepEqual(
+    [http!.read_token, http!.metrics_token, http!.inspector_token].map((it) =>
+      it!.reveal()
+    ),
+    [token, token, blank],
+  );
+});
