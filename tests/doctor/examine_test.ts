@@ -217,3 +217,19 @@ async function found(
   assert(isOver, "the examination takes longer than 30 s");
   return findingsOf(await examining);
 }
+
+Deno.test("a node's own EPMD is recognized on another port", async () => {
+  const sim = simulation({ seed: 1 });
+  const world = sim.host("10.0.0.1");
+  const starting = startNode({
+    name: "shop@10.0.0.1",
+    topologies: {},
+    distribution: { cookie: "correct horse battery", epmd_port: 14_369 },
+  }, world);
+  sim.advance(1_000);
+  await using _node = await starting;
+  const findings = await found(sim, world, { epmdPort: 14_369 });
+  const ofEpmd = findings.filter(({ code }) => code.startsWith("epmd"));
+  assert.deepEqual(ofEpmd.map(({ level }) => level), ["ok"]);
+  assert.match(ofEpmd[0]!.message, /shop/);
+});

@@ -73,9 +73,13 @@ type Decoded<Value> = Result<Value, EpmdErrorCode>;
 /**
  * Encodes an answer. Answers have no length prefix.
  *
+ * @param port The port of this EPMD, with which a list of names begins.
  * @throws {TypeError} If a name is invalid.
  */
-export function encodeEpmdAnswer(answer: EpmdAnswer): Uint8Array {
+export function encodeEpmdAnswer(
+  answer: EpmdAnswer,
+  port: number = EPMD_PORT,
+): Uint8Array {
   const writer = new ByteWriter();
   switch (answer.type) {
     case "port":
@@ -93,7 +97,7 @@ export function encodeEpmdAnswer(answer: EpmdAnswer): Uint8Array {
       writer.u32(answer.creation);
       break;
     case "names":
-      writer.u32(EPMD_PORT);
+      writer.u32(port);
       for (const entry of answer.entries) writer.text(lineOf(entry));
       break;
   }
