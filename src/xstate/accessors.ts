@@ -52,3 +52,7 @@ export function transitionsOf(
 ): readonly AnyTransitionDefinition[] {
   return microstep._transitions ?? [];
 }
+
+export function isFromHandlers(logic: unknown): boolean {
+  return Object(logic).config?.answersAll === true;
+}

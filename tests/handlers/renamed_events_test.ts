@@ -1,0 +1,63 @@
+/** Events outlast deployments: in timers, behind work, and in open tabs. One that no longer fits must not pass in silence. */
+// deno-lint-ignore-file no-explicit-any
+import assert from "node:assert/strict";
+import { fromHandlers } from "rookery";
+import { Cluster, kinds, testKinds } from "../postpone/cluster.ts";
+import { alone, keptIn } from "./cases.ts";
+
+testKinds(
+  kinds,
+  "a handler that turns a number into NaN fails its event, unless that has brought the NaN",
+  async (cluster) => {
+    const spend = ({ context }: any, { amount }: any) => {
+      context.wallet.cents -= amount;
+    };
+    const { actor } = await alone(
+      cluster,
+      fromHandlers({
+        context: { wallet: { cents: 100 } },
+        handlers: { spend },
+        work: { spendLater: spend },
+      }),
+    );
+    const cents = async () => (await cluster.contextOf(actor)).wallet.cents;
+    for (const type of ["spend", "spendLater"]) {
+      await assert.rejects(cluster.settle(actor.ask({ type, cents: 5 })), {
+        name: "TypeError",
+        message: /would turn context\.wallet\.cents into NaN.*event lacks/,
+      });
+    }
+    assert.equal(await cents(), 100);
+    await cluster.settle(actor.ask({ type: "spend", amount: NaN }));
+    await cluster.settle(actor.ask({ type: "spend", amount: 1 }));
+    assert.equal(await cents(), NaN);
+  },
+);
+
+for (const isBusy of [false, true]) {
+  const timer = isBusy ? "timer that waits behind work" : "timer";
+  Deno.test(`a durable actor keeps the event of a ${timer}, if it no longer has that handler`, async () => {
+    await using cluster = new Cluster("durable");
+    const seat = (expire: string, workMs: number) =>
+      fromHandlers({
+        context: {},
+        handlers: {
+          hold({ enqueue }) {
+            enqueue.raise({ type: expire }, { delay: isBusy ? 100 : 30_000 });
+            enqueue.raise({ type: "remind" }, { delay: isBusy ? 100 : 30_000 });
+          },
+          remind() {},
+          [expire]() {},
+        },
+        work: { pay: () => cluster.sleep(workMs) },
+      });
+    const { node, actor } = await alone(cluster, seat("expire", 600_000));
+    await cluster.settle(actor.ask({ type: "hold" }));
+    if (isBusy) actor.send({ type: "pay" });
+    await cluster.advance(500);
+    await cluster.stop(node);
+    await alone(cluster, seat("lapse", 1));
+    await cluster.advance(40_000);
+    assert.equal(await keptIn(cluster.store), 1);
+  });
+}
