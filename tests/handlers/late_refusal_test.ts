@@ -41,7 +41,7 @@ for (const [how, charge] of Object.entries(interruptions)) {
     }
     await assert.rejects(cluster.settle(asked), {
       code: "parked",
-      message: /an earlier run has begun a step.*"pay was refused: closed"/,
+      message: /an earlier run has begun a step.*pay was refused: closed/,
     });
     await cluster.settle<unknown>((host.actor(name, "1") as any).retry());
     await assert.rejects(cluster.settle(actor.ask(pay, once)), {
