@@ -84,7 +84,7 @@ const till = createMachine({
 
 for (const kind of ["SQLite", "PostgreSQL"]) {
   Deno.test(
-    `${kind}: a migration locks out 0.13.0, also a node that is running, and keeps all that it has acknowledged`,
+    `${kind}: a running node of 0.13.0 prevents the migration, a stalled one is locked out, and all that it has acknowledged is kept`,
     { ignore: kind === "PostgreSQL" && ignore || needsRelease(lockedOut) },
     async () => {
       const store = kind === "SQLite"
@@ -98,7 +98,20 @@ for (const kind of ["SQLite", "PostgreSQL"]) {
       await using oldTables = await openOld(store);
       const settings = { topologies: {}, warnings: false, drain_ms: 0 };
       const patient = { timeoutMs: patienceMs };
-      await using old = await startOld({ ...settings, durable: { store } });
+      const resumed = Promise.withResolvers<void>();
+      let stalls = false, stalled = 0;
+      const renewLease = oldTables.renewLease.bind(oldTables);
+      oldTables.renewLease = async (id, about) => {
+        if (stalls) {
+          stalled++;
+          await resumed.promise;
+        }
+        return await renewLease(id, about);
+      };
+      await using old = await startOld({
+        ...settings,
+        durable: { store: oldTables },
+      });
       const events: string[] = [];
       old.events.subscribe((event) => events.push(JSON.stringify(event)));
       old.host("till", till);
@@ -115,7 +128,22 @@ for (const kind of ["SQLite", "PostgreSQL"]) {
         }
       }));
       await eventually(() => assert.equal(paid.size, keys.length));
-      await durable("migrate", "--store", store);
+
+      const inUse = /earlier version of Rookery .* Stop them all/;
+      await assert.rejects(
+        startNode({ ...settings, durable: { store } }),
+        inUse,
+      );
+      await assert.rejects(durable("migrate", "--store", store), inUse);
+      await old.actor("till", "later").ask({ type: "pay" }, patient);
+
+      stalls = true;
+      try {
+        await eventually(() => assert(stalled > 0));
+        await durable("migrate", "--store", store);
+      } finally {
+        resumed.resolve();
+      }
 
       await using tables = await openStore(store);
       const written = async () => [

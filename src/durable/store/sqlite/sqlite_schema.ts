@@ -7,6 +7,7 @@ import {
   type Addition,
   additions,
   LOCKED_OUT,
+  STILL_IN_USE,
   type TablesFound,
 } from "../sql/additions.ts";
 import type { Row } from "../sql/sql.ts";
@@ -17,6 +18,9 @@ interface Database {
   exec(text: string): void;
   prepare(text: string): { all(...values: string[]): readonly Row[] };
 }
+
+/** How long to wait for the renewal of a lease, in ms. By default, a node that is alone and idle renews every 2.5 s. */
+const RENEWAL_MS = 3_000;
 
 /** Each entry changes the schema from the version before, and locks out older nodes. `additions` follow the last one. */
 export const migrations: readonly string[] = [
@@ -132,6 +136,23 @@ export function checkForeignTables(database: Database): readonly string[] {
     `has tables that aren't Rookery's, such as "${foreign}". If this process opens it with another library, such as better-sqlite3 or libsql, it will be corrupted. Give the store a file of its own`;
   if (versionOf(database) === 0) throw new Error(`it ${text}`);
   return [`The SQLite file ${text}`];
+}
+
+/** Throws if a node renews its lease in tables of an earlier version. Call it outside a transaction, which would block that node. */
+export function refuseRunningNodes(database: Database): void {
+  const version = versionOf(database);
+  // The first version has no leases.
+  if (version < 2 || version === migrations.length) return;
+  // If another process migrates meanwhile, its lease doesn't count.
+  const leases = database.prepare(
+    `SELECT id || ' ' || renewals AS lease FROM durable_lease WHERE (SELECT max(version) FROM durable_schema) = ${version}`,
+  );
+  const before = leases.all().map(({ lease }) => lease);
+  if (before.length === 0) return;
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, RENEWAL_MS);
+  if (leases.all().some(({ lease }) => !before.includes(lease))) {
+    throw new Error(STILL_IN_USE);
+  }
 }
 
 /** Brings the tables up to date. Call it in a transaction. */
