@@ -130,7 +130,7 @@ Deno.test("a caller learns at once why no answer can come, and so does its retry
     ],
     [
       "unanswered",
-      /dropped or overwrote/,
+      /without an answer\. Add the action `reply` .* dropped or overwrote/,
       (actor) => actor.send({ type: "drop" }),
     ],
     [
