@@ -44,6 +44,8 @@ export const mistakes: Readonly<Record<string, string | RegExp>> = {
   'rooms.host("room", sized, { replace: true });': /requireCreate: true"/,
   "serve(rooms, { counter: { events: [], authorize: () => true, view: () => ({}) } });":
     /SpawnedUnlessDeclaredByKey/,
+  'serve(rooms, { room: { events: [], authorize: () => true, view: () => ({ status: "paid" }) } });':
+    /rename your field/,
   'void ({ bye: "ann" } satisfies Partial<EventOf<typeof sized>>);':
     /'bye' does not exist/,
   "setup({ types }).createMachine({ on: { close: { actions: reply(() => 1) } } });":
