@@ -6,12 +6,15 @@ import {
   postpone,
   reply,
 } from "rookery";
+import { refTo } from "rookery/durable";
 import {
   type AnyEventObject,
+  type AnyStateMachine,
   assign,
   createMachine,
   fromCallback,
   type MachineContext,
+  sendTo,
 } from "xstate";
 import { multicast } from "../overlays/worlds.ts";
 import { type Actor, type Cluster, kinds, testKinds, upTo } from "./cluster.ts";
@@ -66,7 +69,7 @@ function listener(types: readonly string[], other = fromCallback(() => {})) {
 
 async function start(
   cluster: Cluster,
-  machine: ReturnType<typeof listener>,
+  machine: AnyStateMachine,
 ): Promise<{ node: Node; actor: Actor }> {
   const node = await cluster.start({ overlays: { bus: multicast() } });
   cluster.host(node, machine);
@@ -128,5 +131,34 @@ testKinds(
     bus.via(node).publish({ type: "scan.jam" });
     await cluster.advance(100);
     assert.deepEqual(await logAfterResume(cluster, actor), [1]);
+  },
+);
+
+testKinds(
+  ["durable"],
+  "an actor whose outbox is full gets a gap for the overlay events that it drops, once there is room",
+  async (cluster) => {
+    const kept = { type: "keep", text: text.slice(100_000) };
+    const machine = createMachine({
+      context: { log: [] as unknown[] },
+      invoke: { src: fromOverlay(bus, ["scan.*", "rookery.missed"]) },
+      on: {
+        tick: {},
+        "*": {
+          actions: [
+            assign({
+              log: ({ context, event }) => [...context.log, event.n ?? "gap"],
+            }),
+            sendTo(() => refTo("archive", "1"), kept),
+          ],
+        },
+      },
+    });
+    const { node, actor } = await start(cluster, machine);
+    await publish(cluster, node);
+    assert.deepEqual((await cluster.contextOf(actor)).log, [1, 2]);
+    node.host("archive", createMachine({ on: { keep: {} } }));
+    await cluster.advance(60_000);
+    assert.deepEqual((await cluster.contextOf(actor)).log, [1, 2, "gap"]);
   },
 );

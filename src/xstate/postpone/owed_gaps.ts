@@ -1,7 +1,7 @@
 /**
- * The gaps that an actor owes its machines, because it was too full to postpone events of an overlay.
+ * The gaps that an actor owes its machines, because its postponed events or its outbox left no room for events of an overlay.
  *
- * They are reported once a waiting event has left. A machine that restarts its work at each gap would never make room if
+ * They are reported once an event has left there. A machine that restarts its work at each gap would never make room if
  * each dropped event caused one.
  *
  * @module
@@ -19,7 +19,7 @@ export class OwedGaps {
     if (report) this.#reports.add(report);
   }
 
-  /** Call it when a waiting event has left. Its step comes first. */
+  /** Call it when an event has made room. Its step comes first. */
   report(): void {
     for (const report of this.#reports) queueMicrotask(report);
     this.#reports.clear();
