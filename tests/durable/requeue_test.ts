@@ -126,26 +126,39 @@ for (let seed = 0; seed < 8; seed++) {
   });
 }
 
-Deno.test("endless retries and new work take turns at a rate", async () => {
-  let failures = 0;
-  await using shop: Shop = new Shop(({ step, input }) =>
-    step("call", () => {
-      if (Number(input) < 3) throw new Error(`Failure ${++failures}`);
-      shop.ran.push("call");
-    })
-  );
-  const rate = { count: 1, perMs: 1_000 };
-  const policy = { attempts: Infinity, pauseMs: 1, pauseMsMax: 1, rate };
-  const node = await shop.open(policy);
-  for (let at = 0; at < 20; at++) {
-    await shop.sim.settle(node.actor("ship", `${at}`).create(at));
-  }
-  await shop.sim.advanceAsync(20_000);
-  assert(
-    shop.ran.length >= 6 && failures >= 9,
-    `${shop.ran.length} ${failures}`,
-  );
-});
+for (const isPerKey of [false, true]) {
+  const whose = isPerKey ? "each key" : "the queue";
+  Deno.test(`endless retries and new work share the rate of ${whose}`, async () => {
+    await using shop: Shop = new Shop(({ step, input }) =>
+      step("call", shop.work(String(input)))
+    );
+    shop.failing.add("a fails");
+    const rate = { count: 1, perMs: 1_000 };
+    const key = ({ input }: { input: unknown }) => String(input)[0]!;
+    const node = await shop.open({
+      attempts: Infinity,
+      pauseMs: 1,
+      pauseMsMax: 1,
+      ...isPerKey ? { perKey: { key, rate } } : { rate },
+    });
+    const create = async (input: string, count: number) => {
+      for (const key of keysUpTo(count)) {
+        await shop.sim.settle(node.actor("ship", input + key).create(input));
+      }
+    };
+    await create("a fails", 3);
+    await shop.sim.advanceAsync(10_500);
+    shop.ran.length = 0;
+    await create("a", 40);
+    // The starts of another key fall between those of the first one.
+    if (isPerKey) await create("b", 40);
+    await shop.sim.advanceAsync(40_000);
+    for (const name of ["a", "a fails"]) {
+      const { length } = shop.ran.filter((each) => each === name);
+      assert(length >= 8, `${name} has run ${length} times`);
+    }
+  });
+}
 
 Deno.test("a retry that waits for the rate holds up no stop, and can be cancelled", async () => {
   await using shop = failingShop();
