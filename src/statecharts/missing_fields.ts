@@ -83,7 +83,8 @@ export function missingNumber(
 function samplesOf(machine: AnyStateMachine): readonly unknown[] {
   const context = literalOf(machine) ?? machine.config.context;
   if (typeof context !== "function") return [context];
-  return [new Proxy({}, { get: () => 0 }), newStandIn()].flatMap((input) => {
+  // With 0, a loop from one field to another by a third would never end.
+  return [new Proxy({}, { get: () => NaN }), newStandIn()].flatMap((input) => {
     try {
       return [context({ input, self: newStandIn(), spawn: newStandIn() })];
     } catch {

@@ -233,6 +233,20 @@ export const stories: Record<string, readonly Deployment[]> = {
       },
     ],
   ],
+  "a loop in the context function ends for made-up inputs": [
+    [machine(() => ({ balance: 5 })), {}, visit],
+    [
+      machine(({ input: { from, to, step } = {} }: any) => {
+        const slots = [];
+        for (let at = from; at <= to; at += step) {
+          if (slots.push(at) > 1_000) return {};
+        }
+        return { balance: 5, fee: 1, slots };
+      }),
+      {},
+      lacks("fee"),
+    ],
+  ],
   "a NaN from an event, or in a field that exists, is data": [
     [machine({ points: undefined }), {}, sets({ reading: NaN })],
     [machine({ points: undefined }), {}, buys(NaN)],
