@@ -35,15 +35,14 @@ export function reviewReplies(child: object, state: unknown): void {
   });
 }
 
-/** Call it after the step in which a child has ended. */
+/** Call it after the step in which a child has ended. Pass its `event` only if it has crashed, and nobody had the `reply` before. */
 function reviewEnd(child: Ref, event: unknown): void {
   const { logic, _snapshot: { status, context } } = child;
   // A promise that was only stopped runs on, and may still answer. For a handler, only its machine does that.
   const isOver = status !== "stopped" || isHandlerWork(logic);
   const input = isOver && !("root" in logic) ? child.options.input : undefined;
   // A step that has crashed leaves neither its answer, nor the context that it has assigned.
-  const request = status === "error" ? requestFor(event) : undefined;
-  const reply = request?.isOwed ? request.reply : undefined;
+  const reply = requestFor(event)?.isOwed && requestFor(event)!.reply;
   if (context || input || reply) reviewReplies(child, [reply, context, input]);
 }
 

@@ -122,13 +122,14 @@ const { __defineGetter__: defineGetter } = Object.prototype as any;
 
 const unlisted = { get, enumerable: false, configurable: true };
 
-/** Call it with an event or input that a machine passes on. The copy of an asked event gets its `reply` back. */
-export function passReply(given: any, logic?: object): void {
+/** Gives `reply` back to the copy of an asked event that a machine passes on. Returns whether nobody has taken it yet. */
+export function passReply(given: any, logic?: object): boolean {
   // An input may be a proxy that has every method.
-  if (!given || !Object.hasOwn(given, REQUEST)) return;
+  if (!given || !Object.hasOwn(given, REQUEST)) return false;
   const request = requestFor(given)!;
   if (logic) request.isRequest ||= typesOf(logic).has(given.type);
   if (!("reply" in given)) Reflect.defineProperty(given, "reply", unlisted);
+  return !request.isOwed;
 }
 
 hooks.passReply = passReply;

@@ -67,7 +67,7 @@ export function limitedStep(actor: Actor, event: AnyEvent): void {
 }
 
 function step(actor: Actor, event: AnyEvent): void {
-  if (actor._parent) hooks.passReply?.(event, actor.logic);
+  const wasFree = actor._parent && hooks.passReply?.(event, actor.logic);
   const resumed = actor._parent && hooks.resumeReply?.(event, actor);
   const outer = stepping.ref, before = actor._snapshot;
   stepping.ref = actor;
@@ -86,7 +86,7 @@ function step(actor: Actor, event: AnyEvent): void {
     if (hasSucceeded) resumed?.();
     watchValue(context, "the reducer");
     if (status !== before.status && actor._parent) {
-      hooks.reviewEnd?.(actor, event);
+      hooks.reviewEnd?.(actor, wasFree && !hasSucceeded ? event : undefined);
     }
   } finally {
     stepping.ref = outer;

@@ -187,3 +187,21 @@ for (const [taking, action] of Object.entries(takings)) {
     },
   );
 }
+
+testKinds(
+  ["named", "keyed", "saved"],
+  "a parent still answers from a closure if a child crashes on the same event",
+  async (cluster) => {
+    const child = createMachine({ on: { get: { actions: assign(fail) } } });
+    const answerLater = ({ event: { reply } }: any) =>
+      void cluster.sleep(100).then(() => reply("answer"));
+    const parent = createMachine({
+      invoke: { id: "child", src: "child", onError: {} },
+      on: { get: { actions: [answerLater, forwardTo("child")] } },
+    }, { actors: { child } });
+    const { actor } = await alone(cluster, parent);
+    assert.deepEqual(await cluster.outcomes([actor.ask({ type: "get" })]), [
+      "answer",
+    ]);
+  },
+);
