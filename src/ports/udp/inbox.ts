@@ -11,7 +11,6 @@
  * @module
  */
 import { clearImmediate, setImmediate } from "node:timers";
-import { WaitingQueue } from "../waiting_queue.ts";
 
 /** Datagrams that may wait: 150 ms at 13,500 a second. Older ones would be stale. */
 export const WAITING_MAX = 2_048;
@@ -25,7 +24,7 @@ export const TOGETHER_MAX = 16;
 /** Passes items to `handle`, in order and in small batches. This happens in a later turn, unless the inbox is full. */
 export class Inbox<T> {
   readonly #handle: (items: readonly T[]) => void;
-  readonly #waiting = new WaitingQueue<T>(WAITING_MAX);
+  readonly #waiting: T[] = [];
   #turn: NodeJS.Immediate | undefined;
 
   constructor(handle: (items: readonly T[]) => void) {
@@ -39,7 +38,7 @@ export class Inbox<T> {
   }
 
   clear(): void {
-    this.#waiting.clear();
+    this.#waiting.length = 0;
     clearImmediate(this.#turn);
     this.#turn = undefined;
   }
@@ -58,10 +57,7 @@ export class Inbox<T> {
   };
 
   #handleOldest(countMax: number): void {
-    const items: T[] = [];
-    while (items.length < countMax && this.#waiting.length > 0) {
-      items.push(this.#waiting.take()!);
-    }
+    const items = this.#waiting.splice(0, countMax);
     if (items.length > 0) this.#handle(items);
   }
 }

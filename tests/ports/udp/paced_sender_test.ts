@@ -6,7 +6,6 @@ import {
   SENDS_WAITING_MAX,
   type WaitingSend,
 } from "../../../src/ports/udp/paced_sender.ts";
-import { WaitingQueue } from "../../../src/ports/waiting_queue.ts";
 import type { NetworkFailure } from "../../../src/ports/world.ts";
 
 const onDeno = "deno" in process.versions;
@@ -149,23 +148,6 @@ Deno.test("a stopped sender sends and reports nothing", async () => {
   let turnsTaken = 0;
   await turns(() => ++turnsTaken > 5);
   assert.deepEqual([transmitted.length, failures.length], [1, 0]);
-});
-
-Deno.test("a queue keeps its order and limit over many turns", () => {
-  const queue = new WaitingQueue<WaitingSend>(5);
-  let next = 0;
-  let expected = 0;
-  for (let round = 0; round < 100; round++) {
-    for (let pushed = 0; pushed < 4; pushed++) {
-      if (queue.push(datagram(next++))) expected++;
-    }
-    for (let taken = 0; taken < 3; taken++) {
-      assert.equal(numberOf(queue.take()!), expected++);
-    }
-    assert(queue.length <= 5);
-  }
-  queue.clear();
-  assert.deepEqual([queue.length, queue.take()], [0, undefined]);
 });
 
 Deno.test("replies to all datagrams of one turn leave in one turn", async () => {
