@@ -55,10 +55,6 @@ const undecoded: ReadonlySet<string> = new Set<ThriftErrorCode>([
 /** Traffic of one overlay. */
 export class OverlayStatistics {
   readonly #series = new Map<string, StatisticsRing>();
-  /** The series of the latest datagram. Finding one by its name takes longer than counting. */
-  #latest:
-    | { kind: string; direction: string; ring: StatisticsRing | undefined }
-    | undefined;
 
   datagram(
     nowMs: number,
@@ -66,11 +62,7 @@ export class OverlayStatistics {
     kind: string,
     bytes: number,
   ): void {
-    if (this.#latest?.kind !== kind || this.#latest.direction !== direction) {
-      const ring = this.#of(`${kind}-${direction}`);
-      this.#latest = { kind, direction, ring };
-    }
-    this.#latest.ring?.add(nowMs, 1, bytes);
+    this.#of(`${kind}-${direction}`)?.add(nowMs, 1, bytes);
   }
 
   /** Counts refused datagrams if gossiperl has a series for the reason. */
