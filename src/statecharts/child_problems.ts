@@ -8,7 +8,6 @@ import { childTypeOf } from "./durable_child.ts";
 import {
   actionsOf,
   builtInOf,
-  childLogicsOf,
   logicOf,
   type MachineNode,
   machinesIn,
@@ -36,13 +35,6 @@ export function snapshotErrorOf(ref: Ref): TypeError | undefined {
     );
   const problem = "syncSnapshot doesn't get the states of the durable child";
   if (isAwaited) return new TypeError(`${problem} ${ref.id}. ${advice}`);
-}
-
-/** Lists the types of the durable children that a machine or its ordinary child machines can start. */
-export function childTypesIn(root: AnyStateMachine): readonly string[] {
-  const types = machinesIn(root).flatMap(childLogicsOf)
-    .flatMap(([, logic]) => childTypeOf({ logic }) ?? []);
-  return [...new Set(types)];
 }
 
 function problemsIn(
