@@ -271,7 +271,7 @@ Deno.test({
     );
     const card = panelOf(page).getByRole("region", { name: "Crash" });
     await card.waitFor();
-    const step = { number: 1, trace: 1, type: "shake", to: id, crash: 1 };
+    const step = { number: 1, type: "shake", to: id, crash: 1 };
     await receive({ atMs: atMs + 100, steps: [{ ...step, atMs: atMs - 2 }] });
     await panelOf(page).locator(".event").getByText("shake").waitFor();
     assert(await card.isVisible());

@@ -130,3 +130,18 @@ function parentIn(
 function placeOf({ parent, name }: ActorRow): string {
   return `${parent ?? ""}\n${name}`;
 }
+
+/** The row of a machine that no frame has. */
+export function absentRow(
+  id: string,
+  chart: string | undefined,
+  state: Pick<ActorRow, "status"> & Partial<ActorRow>,
+): ActorRow {
+  const row = { id, name: id, events: 0, restarts: 0 };
+  return {
+    ...row,
+    kind: "machine",
+    ...chart !== undefined && { chart },
+    ...state,
+  };
+}

@@ -13,7 +13,6 @@ const step = (number: number, atMs: number, to: string): Step => ({
   atMs,
   to,
   type: "tick",
-  trace: number,
 });
 const crash: CrashReport = {
   sequence: 7,

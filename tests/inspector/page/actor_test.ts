@@ -87,7 +87,6 @@ const counted = (number: number, before: number, after: number): Step => ({
   atMs: number,
   to: "x:1",
   type: "add",
-  trace: number,
   value: "on",
   changes: [{ path: ["sum"], before, after }],
 });

@@ -26,7 +26,6 @@ Deno.test("a crash highlights the state before it, the path that led there and t
     atMs: number,
     to,
     type: "go",
-    trace: number,
     fired,
   });
   const lit = litOf(everything, {

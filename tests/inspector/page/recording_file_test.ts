@@ -84,8 +84,6 @@ const frames: readonly Frame[] = [
       fired: ["socket~1"],
       actions: ["bind"],
       changes: [{ path: ["list", "1"], before: 1, after: null }],
-      cause: 3,
-      trace: 3,
       crash: 2,
     }],
     missed: 1,

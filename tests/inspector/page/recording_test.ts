@@ -30,7 +30,6 @@ const step = (number: number, atMs: number): Step => ({
   atMs,
   to: "x:0",
   type: "tick",
-  trace: number,
 });
 const entry = (sequence: number, atMs = sequence): LifecycleEntry => ({
   sequence,

@@ -62,7 +62,6 @@ Deno.test("one tick stands for all events that are too close, and shows whether 
     atMs,
     to: "x:0",
     type: "tick",
-    trace: number,
     ...(isChange && { changes: [{ path: ["n"], after: number }] }),
   });
   const ticks = ticksOf(

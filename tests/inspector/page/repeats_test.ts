@@ -10,7 +10,7 @@ function rowsOf(events: readonly string[], everyMs = 100): EventRow[] {
     const before = value, [type = "", target = value] = event.split(">");
     const atMs = number * everyMs;
     value = target;
-    const step = { number, atMs, type, to: "x:1", trace: number, value };
+    const step = { number, atMs, type, to: "x:1", value };
     return { key: `${number}`, atMs, isLater: false, step, before };
   });
 }

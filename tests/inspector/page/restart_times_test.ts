@@ -23,7 +23,7 @@ function framesOf(story: string[], gaps: number, areStepsLate: boolean) {
   let atMs = startMs + 10, run = 0;
   for (const [sequence, type] of story.entries()) {
     const entry = { sequence, atMs, path };
-    const step = { number: sequence, trace: 1, atMs, type, to: `x:${run}` };
+    const step = { number: sequence, atMs, type, to: `x:${run}` };
     if (type === "restart") {
       lifecycle.push({ ...entry, type: "restarted" });
       run++;

@@ -24,10 +24,7 @@ import {
   spanText,
   timeText,
 } from "../../../src/inspector/page/words/durations.ts";
-import {
-  eventText,
-  isOwnEvent,
-} from "../../../src/inspector/page/words/event_text.ts";
+import { eventText, isOwnEvent } from "../../../src/inspector/chart/trigger.ts";
 import { failureText } from "../../../src/inspector/page/words/failure_text.ts";
 import { jsonOf } from "../../../src/inspector/watch/json_value.ts";
 import { payloadOf } from "../../../src/inspector/watch/payload.ts";

@@ -95,7 +95,6 @@ Deno.test("changes lead from each context to the next, and back", () => {
         atMs: 1,
         type: "",
         to: "",
-        trace: 1,
         changes,
       }];
       const [first, last] = [jsonOf(before), jsonOf(after)];

@@ -8,7 +8,7 @@ import {
 function storeOf(types: readonly string[]) {
   const store = new StepStore();
   types.forEach((type, number) => {
-    const step = { number, atMs: 0, type, to: "x", trace: 0, value: "on" };
+    const step = { number, atMs: 0, type, to: "x", value: "on" };
     store.add("room", [step], 0);
   });
   return (seen: number) => {
@@ -42,7 +42,7 @@ Deno.test("a step that changes the state outlasts the ticks around it", () => {
   const store = new StepStore();
   for (let number = 0; number < 1_000; number++) {
     const value = `level ${Math.floor(number / 200)}`;
-    const step = { number, atMs: 0, type: "tick", to: "x", trace: 0, value };
+    const step = { number, atMs: 0, type: "tick", to: "x", value };
     store.add("room", [step], 0);
   }
   const steps: Step[] = JSON.parse(`[${store.after("room", 0).text}]`);

@@ -100,18 +100,17 @@ Deno.test("each step of the selected actor has its event, transitions and change
   assert(!JSON.stringify(frames).match(/1234|5678/));
 });
 
-Deno.test("a step knows which step caused it", async () => {
+Deno.test("a step knows its sender", async () => {
   using at = inspected(kitchen);
   const viewer = await selected(at, "oven");
   at.at("oven").send({ type: "heat", by: 300 });
   await at.pass(100);
-  const [cause] = stepsIn(viewer.take());
+  viewer.take();
   viewer.viewing.configure({ selected: at.idAt("bell") });
   await at.pass(100);
   const [ring] = stepsIn(viewer.take());
   assert.deepEqual([ring?.type, ring?.from], ["ring", at.idAt("oven")]);
   assert.equal(ring?.sender, "oven");
-  assert.deepEqual([ring?.cause, ring?.trace], [cause?.number, cause?.number]);
 });
 
 Deno.test("a newly selected actor shows its latest steps, also those before a restart", async () => {

@@ -37,7 +37,7 @@ export function Confirmation(props: ConfirmationProps): JSX.Element {
   return (
     <dialog
       ref={dialog}
-      class="dialog"
+      class="dialog floating"
       aria-labelledby="dialog-title"
       aria-describedby="dialog-about"
       onClose={cancel}

@@ -36,11 +36,7 @@ export function contextAt(
 /** Unlike {@linkcode withValue}, it also adds entries to lists, maps and sets, and removes them. */
 function withChange(
   json: Json,
-  { path: [key, ...path], before, after }: {
-    readonly path: Change["path"];
-    readonly before?: Json | undefined;
-    readonly after?: Json | undefined;
-  },
+  { path: [key, ...path], before, after }: Change,
 ): Json {
   if (key === undefined) return after ?? null;
   const collection = collectionOf(json);

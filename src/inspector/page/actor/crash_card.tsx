@@ -7,6 +7,7 @@ import { useSignal } from "@preact/signals";
 import type { JSX } from "preact";
 import type { ChartNode } from "../../chart/chart.ts";
 import type { CrashReport } from "../../watch/frame.ts";
+import { FoldLink } from "../shell/buttons.tsx";
 import { copy } from "../shell/clipboard.ts";
 import { Icon } from "../shell/icons.tsx";
 import { countOf } from "../words/durations.ts";
@@ -88,14 +89,9 @@ function Stack({ crash }: { readonly crash: CrashReport }): JSX.Element | null {
       {libraries > 0 && (
         <p class="hint">
           {countOf(libraries, "line")} of libraries{" "}
-          <button
-            type="button"
-            class="link"
-            aria-expanded={hasLibraries.value}
-            onClick={() => hasLibraries.value = !hasLibraries.value}
-          >
+          <FoldLink isOpen={hasLibraries}>
             {hasLibraries.value ? "Hide" : "Show"}
-          </button>
+          </FoldLink>
         </p>
       )}
     </div>
@@ -106,10 +102,10 @@ function Lines(
   { lines }: { readonly lines: readonly StackLine[] },
 ): JSX.Element {
   return (
-    <ul class="stack">
+    <ul class="stack bare">
       {lines.map((line, at) => (
         <li key={at} title={line.text} class={line.isLibrary ? "hint" : ""}>
-          <span>{line.name ?? "anonymous"}</span>
+          <span class="clipped">{line.name ?? "anonymous"}</span>
           {line.file && <span>{placeText(line)}</span>}
         </li>
       ))}

@@ -3,8 +3,8 @@
  *
  * @module
  */
+import { eventText } from "../../chart/trigger.ts";
 import type { CrashReport, Reproduction } from "../../watch/frame.ts";
-import { eventText } from "../words/event_text.ts";
 
 export interface CrashTest {
   /** A complete file for `node --test` or `deno test`; missing if no test can repeat the crash. */

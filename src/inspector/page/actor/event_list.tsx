@@ -9,6 +9,7 @@ import { useLayoutEffect, useMemo, useRef } from "preact/hooks";
 import type { ChartNode } from "../../chart/chart.ts";
 import { keyedTypeOf } from "../durable/type_state.ts";
 import { durableId, past, stored } from "../model.ts";
+import { QuietButton } from "../shell/buttons.tsx";
 import { addCommands } from "../shell/commands.ts";
 import { Icon } from "../shell/icons.tsx";
 import { Later } from "../shell/later.tsx";
@@ -73,19 +74,15 @@ export function EventList(
             : "None yet. Each event appears here with its payload and what it changed."}
         </p>
       )}
-      <ol>
+      <ol class="bare">
         {rows.map((row) => (
           <EventItem key={row.key} {...{ row, chart, transitions }} />
         ))}
       </ol>
       {rows.length >= max.value && (
-        <button
-          type="button"
-          class="quiet"
-          onClick={() => max.value += pageRows}
-        >
+        <QuietButton onClick={() => max.value += pageRows}>
           Show older events
-        </button>
+        </QuietButton>
       )}
       {rows.length < max.value && <Later name="EarlierEvents" isQuiet />}
     </section>
@@ -122,15 +119,13 @@ function Heading(): JSX.Element {
           }}
         />
       )}
-      <button
-        type="button"
-        class="quiet"
+      <QuietButton
         aria-label="Filter events"
         aria-pressed={isOpen}
         onClick={() => isOpen ? filter.value = undefined : open()}
       >
         <Icon name="search" />
-      </button>
+      </QuietButton>
     </div>
   );
 }

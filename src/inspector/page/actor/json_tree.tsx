@@ -6,6 +6,7 @@
 import { useSignal } from "@preact/signals";
 import type { JSX } from "preact";
 import type { Change, Json } from "../../watch/frame.ts";
+import { FoldLink, Link } from "../shell/buttons.tsx";
 import { countText } from "../words/durations.ts";
 import {
   changeText,
@@ -52,7 +53,7 @@ function Entries(
   const entries = entriesOf(value) ?? [];
   const left = entries.length - shown.value;
   return (
-    <ul class="json">
+    <ul class="json bare">
       {entries.slice(0, shown.value).map(([key, inner]) => (
         <li key={key}>
           <Entry
@@ -66,13 +67,9 @@ function Entries(
       ))}
       {left > 0 && (
         <li>
-          <button
-            type="button"
-            class="link"
-            onClick={() => shown.value += entriesMax}
-          >
+          <Link onClick={() => shown.value += entriesMax}>
             {countText(left)} more
-          </button>
+          </Link>
         </li>
       )}
     </ul>
@@ -109,7 +106,7 @@ function Entry({ label, value, depth, changes }: EntryProps): JSX.Element {
       open={isOpen.value}
       onToggle={({ currentTarget }) => isOpen.value = currentTarget.open}
     >
-      <summary>
+      <summary class="clipped">
         <span class="json-key">{label}</span>
         <span class={changes.length > 0 ? "changed" : "json-summary"}>
           {summaryOf(value)}
@@ -146,14 +143,9 @@ function Leaf({ value, change }: LeafProps): JSX.Element {
         {isOpen.value ? text : folded ?? text}
       </span>
       {folded !== undefined && (
-        <button
-          type="button"
-          class="link"
-          aria-expanded={isOpen.value}
-          onClick={() => isOpen.value = !isOpen.value}
-        >
+        <FoldLink isOpen={isOpen}>
           {isOpen.value ? "less" : "more"}
-        </button>
+        </FoldLink>
       )}
     </span>
   );

@@ -4,12 +4,11 @@
  * @module
  */
 import type { ChartNode, ChartTransition } from "../../chart/chart.ts";
-import type { ChartTrigger } from "../../chart/trigger.ts";
 import { activeStates, StateTree } from "../../chart/state_tree.ts";
+import { type ChartTrigger, delayName } from "../../chart/trigger.ts";
 import type { ActorTimer, StateValue } from "../../watch/frame.ts";
 import { triggerWords } from "../chart/words.ts";
 import { delayText } from "../words/durations.ts";
-import { delayName } from "../words/event_text.ts";
 import { choiceFor, choiceOf, orElse } from "./choice.ts";
 
 export interface NextStep {

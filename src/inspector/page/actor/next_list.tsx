@@ -3,12 +3,14 @@
  *
  * @module
  */
+import { useSignal } from "@preact/signals";
 import type { JSX } from "preact";
-import { useLayoutEffect, useState } from "preact/hooks";
+import { useLayoutEffect } from "preact/hooks";
 import type { ChartNode } from "../../chart/chart.ts";
 import type { ActorRow } from "../../watch/frame.ts";
 import { detail, nowMs, stored } from "../model.ts";
 import { maySend, prepare } from "../send/send_state.ts";
+import { FoldLink } from "../shell/buttons.tsx";
 import { addCommands, type Command } from "../shell/commands.ts";
 import { Icon } from "../shell/icons.tsx";
 import { nowFast } from "../shell/ticks.ts";
@@ -32,12 +34,12 @@ export function NextList(
     row.id,
     events.join("\n"),
   ]);
-  const [isOpen, setOpen] = useState(false);
+  const isOpen = useSignal(false);
   const accepted = steps.filter(({ type }) => type === "event");
   const more = accepted.length > unfoldedMax
     ? accepted.slice(foldedEvents)
     : [];
-  const shown = steps.filter((step) => isOpen || !more.includes(step));
+  const shown = steps.filter((step) => isOpen.value || !more.includes(step));
   return (
     <section class="panel-part" aria-label="Next">
       <h2>Next</h2>
@@ -46,18 +48,13 @@ export function NextList(
           {row.status === "active" ? "It accepts no events." : "It has ended."}
         </p>
       )}
-      <ul class="next">
+      <ul class="next bare">
         {shown.map((step) => <Next key={step.type + step.name} step={step} />)}
       </ul>
       {more.length > 0 && (
-        <button
-          type="button"
-          class="link"
-          aria-expanded={isOpen}
-          onClick={() => setOpen(!isOpen)}
-        >
-          {isOpen ? "Show fewer" : `Show ${more.length} more`}
-        </button>
+        <FoldLink isOpen={isOpen}>
+          {isOpen.value ? "Show fewer" : `Show ${more.length} more`}
+        </FoldLink>
       )}
     </section>
   );
@@ -80,8 +77,10 @@ function Next({ step }: { readonly step: NextStep }): JSX.Element {
   const content = (
     <>
       <Icon name={type === "other" ? "end" : type} />
-      <span class="mono" title={isButton ? undefined : name}>{name}</span>
-      <span class="next-result" title={result}>{result}</span>
+      <span class="mono clipped" title={isButton ? undefined : name}>
+        {name}
+      </span>
+      <span class="next-result clipped" title={result}>{result}</span>
       {timer && <TimeLeft step={step} />}
     </>
   );

@@ -15,12 +15,12 @@ export function PostponedList(): JSX.Element | null {
   return (
     <section class="panel-part" aria-label="Postponed">
       <h2>Postponed</h2>
-      <ul class="next">
+      <ul class="next bare">
         {counts.map(({ type, count, sinceMs, child }) => (
           <li key={`${child} ${type}`} class="next-step">
             <span class="tally look">{countText(count)}</span>
-            <span class="mono" title={type}>{type}</span>
-            <span class="next-result" title={child}>
+            <span class="mono clipped" title={type}>{type}</span>
+            <span class="next-result clipped" title={child}>
               {child && `in ${child}`}
             </span>
             <span class="hint" title={`Since ${timeText(sinceMs)}`}>

@@ -6,10 +6,10 @@
 import type { JSX } from "preact";
 import type { ActorKind, ActorRow } from "../../watch/frame.ts";
 import { moment, select } from "../model.ts";
-import { KindIcon, ToneMark } from "../shell/icons.tsx";
+import { QuietButton } from "../shell/buttons.tsx";
+import { Icon, ToneMark } from "../shell/icons.tsx";
 import { countText } from "../words/durations.ts";
-import type { Tone } from "../words/tone.ts";
-import { groupsOf } from "./child_states.ts";
+import { groupsOf, type StateGroup } from "./child_states.ts";
 
 const descriptions: Readonly<Record<ActorKind, string>> = {
   supervisor: "Starts its children, and restarts them when they crash.",
@@ -31,7 +31,10 @@ export function ActorCard({ row }: { readonly row: ActorRow }): JSX.Element {
   return (
     <div class="actor-card">
       <p>
-        <KindIcon kind={kind} /> {descriptions[kind]}
+        <span class={`kind kind-${kind}`} title={kind}>
+          <Icon name={kind} />
+        </span>{" "}
+        {descriptions[kind]}
       </p>
       <dl class="actor-card-facts">
         <div>
@@ -49,16 +52,9 @@ export function ActorCard({ row }: { readonly row: ActorRow }): JSX.Element {
       {groups.length > 0 && (
         <>
           <h3>Their states</h3>
-          <ul class="actor-card-states">
-            {groups.map(({ state, tone, count, first }) => (
-              <GroupRow
-                key={state}
-                state={state}
-                tone={tone}
-                count={count}
-                total={total}
-                choose={() => select(first)}
-              />
+          <ul class="actor-card-states bare">
+            {groups.map((group) => (
+              <GroupRow key={group.state} {...group} total={total} />
             ))}
           </ul>
         </>
@@ -68,24 +64,13 @@ export function ActorCard({ row }: { readonly row: ActorRow }): JSX.Element {
 }
 
 function GroupRow(
-  { state, tone, count, total, choose }: {
-    readonly state: string;
-    readonly tone: Tone;
-    readonly count: number;
-    readonly total: number;
-    readonly choose: () => void;
-  },
+  { state, tone, count, first, total }: StateGroup & { readonly total: number },
 ): JSX.Element {
   return (
     <li>
-      <button
-        type="button"
-        class="quiet"
-        title="Select the first one"
-        onClick={choose}
-      >
+      <QuietButton title="Select the first one" onClick={() => select(first)}>
         <ToneMark tone={tone} />
-        <span class="actor-card-state">{state}</span>
+        <span class="actor-card-state clipped">{state}</span>
         <svg
           class="actor-card-bar"
           aria-hidden="true"
@@ -95,7 +80,7 @@ function GroupRow(
           <rect class={`bar-${tone}`} width={100 * count / total} height="1" />
         </svg>
         <span class="actor-card-count">{countText(count)}</span>
-      </button>
+      </QuietButton>
     </li>
   );
 }

@@ -10,6 +10,7 @@ import type { ChartNode } from "../../chart/chart.ts";
 import { initialValue, StateTree } from "../../chart/state_tree.ts";
 import type { ActorRow, StateValue } from "../../watch/frame.ts";
 import { detail, fired } from "../model.ts";
+import { Link } from "../shell/buttons.tsx";
 import { playhead } from "../timeline/playhead.ts";
 import {
   crashShown,
@@ -79,8 +80,7 @@ export function LitChart({ name, chartKey, chart, value, lit, from }: {
   return (
     <div class="chart-undrawn">
       <p>
-        This chart could not be laid out.{" "}
-        <button type="button" class="link" onClick={retry}>Retry</button>
+        This chart could not be laid out. <Link onClick={retry}>Retry</Link>
       </p>
       <StateList chart={chart} value={value} />
     </div>

@@ -16,6 +16,7 @@ import { DrawingParts } from "./drawing_svg.tsx";
 import { domId } from "./drawn_state.tsx";
 import { ExportMenu } from "./export_menu.tsx";
 import { focusBoxes, type Lit } from "./lit.ts";
+import { contains } from "./placed.ts";
 import { Regions, regionsIn } from "./regions.tsx";
 import { type Active, frame, reveal, update } from "./sight.ts";
 import { stateAfter } from "./state_keys.ts";
@@ -97,7 +98,7 @@ export function ChartPane(props: ChartPaneProps): JSX.Element {
     if (id !== undefined) return neighboursOf(drawing, id);
     if (!shown) return undefined;
     return new Set(
-      drawing.states.filter((state) => isIn(state, shown))
+      drawing.states.filter((state) => contains(shown, state))
         .map(({ node }) => node.id),
     );
   }, [drawing, selected.value, shown]);
@@ -208,22 +209,17 @@ function activeIn(
 ): Active {
   const drawn = drawing.states.filter(({ node }) => lit.active.has(node.id));
   const leaves = drawn.filter((state) =>
-    state.inside !== "open" && (!region || isIn(state, region))
+    state.inside !== "open" && (!region || contains(region, state))
   );
   const focus = focusBoxes(drawing, lit);
   if (focus.length > 0) return { leaves: [...leaves, ...focus], parts: [] };
   const isAround = (outer: DrawnState) =>
-    leaves.every((leaf) => isIn(leaf, outer));
+    leaves.every((leaf) => contains(outer, leaf));
   return {
     leaves,
     parts: drawn.filter((state) => state.parent && isAround(state))
       .reverse(),
   };
-}
-
-function isIn(inner: DrawnState, outer: DrawnState): boolean {
-  return inner.x >= outer.x && inner.x + inner.width <= outer.x + outer.width &&
-    inner.y >= outer.y && inner.y + inner.height <= outer.y + outer.height;
 }
 
 /** Ids of a state and of those with an arrow from or to it. */

@@ -7,22 +7,13 @@ import type { Signal } from "@preact/signals";
 import type { ComponentChildren, JSX } from "preact";
 import type { StateTree } from "../../chart/state_tree.ts";
 import type { Command } from "../shell/commands.ts";
+import { Icon, type IconName } from "../shell/icons.tsx";
 import { mode } from "./chart_state.ts";
 import type { Drawing } from "./drawing.ts";
 import { inactiveParts } from "./fold.ts";
 import type { Way } from "./graph.ts";
 import type { Lit } from "./lit.ts";
 import { fit, type Sight } from "./sight.ts";
-
-const icons = {
-  follow:
-    "M8 2.5v2M8 11.5v2M2.5 8h2M11.5 8h2M8 5.5a2.5 2.5 0 1 0 0 5 2.5 2.5 0 0 0 0-5z",
-  fold:
-    "M3 5.5h10M3 10.5h10M8 1.5v2.5L6.5 3M8 4l1.5-1M8 14.5V12l-1.5 1M8 12l1.5 1",
-  direction: "M3 4h7a3 3 0 0 1 3 3v5M10.5 9.5 13 12l2-2.5",
-  fit: "M3 6V3h3M10 3h3v3M13 10v3h-3M6 13H3v-3",
-  full: "M9.5 2.5h4v4M13.5 2.5 9 7M6.5 13.5h-4v-4M2.500 13.500 7 9",
-} as const;
 
 export interface ToolsProps {
   readonly tree: StateTree;
@@ -35,7 +26,7 @@ export interface ToolsProps {
 
 /** A button, which is also a command of the page. */
 interface ChartTool extends Command {
-  readonly icon: keyof typeof icons;
+  readonly icon: IconName;
   /** Missing if the icon is enough. */
   readonly label?: string;
   readonly isPressed?: boolean;
@@ -104,9 +95,7 @@ export function ChartTools(
           aria-pressed={isPressed}
           onClick={run}
         >
-          <svg class="icon" viewBox="0 0 16 16" aria-hidden="true">
-            <path d={icons[icon]} />
-          </svg>
+          <Icon name={icon} />
           {label}
         </button>
       ))}

@@ -4,14 +4,14 @@
  * @module
  */
 import type { JSX } from "preact";
-import { useEffect, useState } from "preact/hooks";
+import { useEffect } from "preact/hooks";
 import type { ActorRow } from "../../watch/frame.ts";
 import { node, selectedPath } from "../model.ts";
 import { rowShown } from "../timeline/steps.ts";
 import { ActorCard } from "./actor_card.tsx";
 import { Chart } from "./chart.tsx";
 import { warmUp } from "./drawings.ts";
-import { useLoadedChart } from "./use_chart.ts";
+import { type LoadedChart, useLoadedChart } from "./use_chart.ts";
 
 export function ChartView(): JSX.Element {
   useEffect(warmUp, []);
@@ -38,23 +38,12 @@ function NoActor(): JSX.Element {
 function MachineView(
   { row, chartKey }: { readonly row: ActorRow; readonly chartKey: string },
 ): JSX.Element {
-  const [attempt, setAttempt] = useState(0);
-  const { chart, hasFailed } = useLoadedChart(chartKey, attempt);
-  if (chart) return <Chart row={row} chart={chart} />;
-  return (
-    <NoChart
-      hasFailed={hasFailed}
-      retry={() => setAttempt(attempt + 1)}
-    />
-  );
+  const loaded = useLoadedChart(chartKey);
+  if (!loaded.chart) return <NoChart {...loaded} />;
+  return <Chart row={row} chart={loaded.chart} />;
 }
 
-export function NoChart(
-  { hasFailed, retry }: {
-    readonly hasFailed: boolean;
-    readonly retry: () => void;
-  },
-): JSX.Element {
+export function NoChart({ hasFailed, retry }: LoadedChart): JSX.Element {
   if (!hasFailed) {
     return <p class="empty" aria-busy="true">Loading the chart…</p>;
   }

@@ -7,7 +7,7 @@ import type { ActorRow } from "../../watch/frame.ts";
 import { stateOf } from "../words/state_text.ts";
 import { type Tone, toneOf } from "../words/tone.ts";
 
-interface StateGroup {
+export interface StateGroup {
   readonly state: string;
   readonly tone: Tone;
   readonly count: number;

@@ -56,7 +56,7 @@ function towards(from: Point, to: Point, px: number): Point {
   };
 }
 
-function distance(a: Point, b: Point): number {
+export function distance(a: Point, b: Point): number {
   return Math.hypot(a.x - b.x, a.y - b.y);
 }
 

@@ -10,6 +10,7 @@ import { link, node } from "../model.ts";
 import { addressOf } from "../requests.ts";
 import { server } from "../server.ts";
 import { announce } from "../shell/announcements.ts";
+import { QuietButton } from "../shell/buttons.tsx";
 import { saveAs } from "../timeline/files.ts";
 import {
   type Exported,
@@ -25,7 +26,7 @@ interface Entry {
   /** Returns a sentence about the result. */
   readonly act: () => Promise<string>;
   /** Whether it needs the server. */
-  readonly isServers: boolean;
+  readonly isServers?: boolean;
 }
 
 export function ExportMenu(
@@ -76,26 +77,26 @@ export function ExportMenu(
 
   return (
     <div class="chart-export" ref={root} onKeyDown={onKeyDown}>
-      <button
-        type="button"
-        class="quiet"
+      <QuietButton
         aria-haspopup="menu"
         aria-expanded={isOpen.value}
         onClick={() => isOpen.value = !isOpen.value}
       >
         Export
-      </button>
+      </QuietButton>
       {isOpen.value && (
-        <div class="chart-menu" role="menu" aria-label="Export the chart">
+        <div
+          class="chart-menu floating"
+          role="menu"
+          aria-label="Export the chart"
+        >
           {entries.map((entry) => {
-            const isOff = entry.isServers && link.value === "file";
+            const isOff = entry.isServers === true && link.value === "file";
             return (
-              <button
-                type="button"
+              <QuietButton
                 key={entry.label}
                 role="menuitem"
                 tabIndex={-1}
-                class="quiet"
                 aria-disabled={isOff}
                 title={isOff ? "Not available for recordings" : undefined}
                 onClick={() => {
@@ -105,7 +106,7 @@ export function ExportMenu(
                 }}
               >
                 {entry.label}
-              </button>
+              </QuietButton>
             );
           })}
         </div>
@@ -122,20 +123,17 @@ function entriesOf(
   const name = exported.tree.chart.key.replace(/[^\w.@-]+/g, "_");
   const svg = (look: Look) => () => Promise.resolve(svgFileOf(exported, look));
   const text = (format: string) => () => textOf(key, format, from);
-  const ours = { isServers: false } as const;
-  const servers = { isServers: true } as const;
   return [
-    { label: "Copy SVG", act: copying(() => svg(lookNow())()), ...ours },
+    { label: "Copy SVG", act: copying(() => svg(lookNow())()) },
     ...looks.map((look) => ({
       label: `Download SVG, ${look}`,
       act: saving(`${name}-${look}.svg`, "image/svg+xml", svg(look)),
-      ...ours,
     })),
-    { label: "Copy Mermaid", act: copying(text("mermaid")), ...servers },
+    { label: "Copy Mermaid", act: copying(text("mermaid")), isServers: true },
     {
       label: "Download Mermaid",
       act: saving(`${name}.mmd`, "text/plain", text("mermaid")),
-      ...servers,
+      isServers: true,
     },
   ];
 }

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { distance } from "./course.ts";
 import type { Box, Point } from "./drawing.ts";
 
 /** The point (0, 0) of the drawing is at (x, y) of the pane, and 1 px of it is `scale` px there. */
@@ -145,7 +146,7 @@ export function pinched(
 ): View {
   const from = middle(before);
   const to = middle(after);
-  const factor = distance(after) / Math.max(distance(before), 1);
+  const factor = distance(...after) / Math.max(distance(...before), 1);
   return moved(zoomed(view, factor, from), {
     x: to.x - from.x,
     y: to.y - from.y,
@@ -210,10 +211,6 @@ function roomIn({ width, height }: Size): Box {
 
 function middle([a, b]: readonly [Point, Point]): Point {
   return { x: (a.x + b.x) / 2, y: (a.y + b.y) / 2 };
-}
-
-function distance([a, b]: readonly [Point, Point]): number {
-  return Math.hypot(a.x - b.x, a.y - b.y);
 }
 
 function clamp(value: number, min: number, max: number): number {

@@ -7,6 +7,7 @@ import { computed, type ReadonlySignal } from "@preact/signals";
 import type { JSX } from "preact";
 import type { NodeFacts } from "../../watch/frame.ts";
 import { link, moment } from "../model.ts";
+import { QuietButton } from "../shell/buttons.tsx";
 import { clusterSubject } from "../shell/places.ts";
 import { countText, timeText } from "../words/durations.ts";
 import { Connections } from "./connections.tsx";
@@ -53,17 +54,15 @@ export function ClusterView(): JSX.Element {
     <div class="cluster">
       <div class="cluster-subjects" role="group" aria-label="Subject">
         {subjects.value.map(({ key, kind, name, count }) => (
-          <button
-            type="button"
+          <QuietButton
             key={key}
-            class="quiet"
             aria-pressed={key === shown.key}
             onClick={() => clusterSubject.value = key}
           >
             {kind && <span class="hint">{kind}</span>}
             {name}
             <span class="subject-count">{countText(count)}</span>
-          </button>
+          </QuietButton>
         ))}
         {staleAtMs.value !== undefined && (
           <span class="hint cluster-stale">

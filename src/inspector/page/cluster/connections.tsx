@@ -6,6 +6,7 @@
 import type { JSX } from "preact";
 import type { ConnectionFacts } from "../../watch/frame.ts";
 import { about, look, moment } from "../model.ts";
+import { Link } from "../shell/buttons.tsx";
 import { factText } from "./connection_words.ts";
 import { factsNow } from "./facts_now.ts";
 import { selectWithin } from "./selection.ts";
@@ -55,23 +56,11 @@ function Connection(
       </dl>
       <div class="connection-ways">
         {id !== undefined && (
-          <button
-            type="button"
-            class="link"
-            onClick={() => selectWithin("connections", id)}
-          >
+          <Link onClick={() => selectWithin("connections", id)}>
             Its actor here
-          </button>
+          </Link>
         )}
-        {canLook && (
-          <button
-            type="button"
-            class="link"
-            onClick={() => look(node)}
-          >
-            Its tree
-          </button>
-        )}
+        {canLook && <Link onClick={() => look(node)}>Its tree</Link>}
       </div>
     </section>
   );

@@ -4,7 +4,7 @@
  * @module
  */
 import type { JSX } from "preact";
-import { TableHead } from "../list/table_head.tsx";
+import { Link } from "../shell/buttons.tsx";
 import { countText } from "../words/durations.ts";
 import { StateMark } from "./state_mark.tsx";
 
@@ -21,7 +21,11 @@ export function FactTable(
   return (
     <div class="fact-table" role="region" aria-label={label} tabIndex={0}>
       <table>
-        <TableHead columns={columns} />
+        <thead>
+          <tr>
+            {columns.map((name) => <th key={name} scope="col">{name}</th>)}
+          </tr>
+        </thead>
         <tbody>{rows}</tbody>
       </table>
       {rows.length === 0 && <p class="hint">{none}</p>}
@@ -42,9 +46,7 @@ export function NameCell(
 ): JSX.Element {
   return (
     <td class="mono" title={title}>
-      {go
-        ? <button type="button" class="link" onClick={go}>{name}</button>
-        : name}
+      {go ? <Link onClick={go}>{name}</Link> : name}
     </td>
   );
 }

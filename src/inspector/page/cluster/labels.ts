@@ -1,5 +1,5 @@
 /**
- * What the page calls members of overlays, in the cluster and in the tree.
+ * What the page calls members of overlays and connections, in the cluster and in the tree.
  *
  * @module
  */
@@ -8,6 +8,7 @@ import type { MemberFacts } from "../../watch/frame.ts";
 import { moment } from "../model.ts";
 import { others } from "./glances.ts";
 import { isGenerated, labelOf } from "./member_label.ts";
+import { callersIn } from "./places.ts";
 
 const facts = computed(() => moment.value.facts);
 
@@ -39,3 +40,8 @@ export const memberLabels: ReadonlySignal<ReadonlyMap<string, string>> =
       ),
     )
   );
+
+/** Names of the nodes behind incoming connections, by the paths of their actors, which are named by address. */
+export const callers: ReadonlySignal<ReadonlyMap<string, string>> = computed(
+  () => callersIn(moment.value.facts),
+);

@@ -11,6 +11,7 @@ import { ChartView } from "../chart/chart_view.tsx";
 import { chartOf, durableId, node, selectDurable, stored } from "../model.ts";
 import { askForDurable } from "../requests.ts";
 import { sentToStored } from "../send/send_state.ts";
+import { Link } from "../shell/buttons.tsx";
 import { redirect } from "../shell/fragment.ts";
 import { nowSlow } from "../shell/ticks.ts";
 import { playhead, record, recording } from "../timeline/playhead.ts";
@@ -65,13 +66,7 @@ export function ActorView({ id }: { readonly id: string }): JSX.Element {
         <div>
           <h2 title={id}>
             <span class="actor-above">
-              <button
-                type="button"
-                class="link"
-                onClick={() => selectDurable(type)}
-              >
-                {type}
-              </button>
+              <Link onClick={() => selectDurable(type)}>{type}</Link>
               {actor.value?.waiting?.parent ? " " : " / "}
             </span>
             <Key actor={actor.value ?? { id }} />

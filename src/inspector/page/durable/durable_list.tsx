@@ -18,7 +18,6 @@ import { useUpdates } from "./updates.ts";
 interface Query {
   readonly type: string;
   readonly isStuck?: boolean;
-  readonly value?: string | undefined;
   readonly values?: readonly string[] | undefined;
   readonly keyPrefix?: string;
 }

@@ -33,7 +33,7 @@ export function DurableRow(props: {
       <span role="cell">
         <button
           type="button"
-          class="link mono durable-key"
+          class="link mono durable-key clipped"
           title={id}
           onClick={() => selectDurable(id)}
         >
@@ -92,7 +92,7 @@ export function WaitsFor(
     <span class="durable-reason">
       <ToneMark tone="troubled" />
       <span class="unseen">Stuck:</span>
-      <span>{text}</span>
+      <span class="clipped">{text}</span>
     </span>
   );
 }

@@ -15,6 +15,7 @@ import {
 import { JsonTree } from "../actor/json_tree.tsx";
 import { node, past, stored } from "../model.ts";
 import { askForDurable } from "../requests.ts";
+import { Link } from "../shell/buttons.tsx";
 import { countText } from "../words/durations.ts";
 import { useUpdates } from "./updates.ts";
 
@@ -91,13 +92,7 @@ function Page(
       <>
         <p class="durable-log-text">{entries.isCut && "… "}{entries.text}</p>
         <p class="durable-log-pages">
-          <button
-            type="button"
-            class="link"
-            onClick={() => view.value = "entries"}
-          >
-            Show entries
-          </button>
+          <Link onClick={() => view.value = "entries"}>Show entries</Link>
         </p>
       </>
     );
@@ -108,34 +103,22 @@ function Page(
     <>
       <p class="durable-log-pages">
         {oldest > first && (
-          <button
-            type="button"
-            class="link"
-            onClick={() => before.value = oldest}
-          >
-            Earlier
-          </button>
+          <Link onClick={() => before.value = oldest}>Earlier</Link>
         )}
         {before.value !== undefined && (
-          <button
-            type="button"
-            class="link"
-            onClick={() => before.value = later > last ? undefined : later}
-          >
+          <Link onClick={() => before.value = later > last ? undefined : later}>
             Later
-          </button>
+          </Link>
         )}
         {view.value === "entries" && (
-          <button
-            type="button"
-            class="link"
+          <Link
             onClick={() => {
               before.value = undefined;
               view.value = "text";
             }}
           >
             Show text
-          </button>
+          </Link>
         )}
       </p>
       <JsonTree

@@ -3,30 +3,20 @@
  *
  * @module
  */
-import { useSignal } from "@preact/signals";
 import type { JSX } from "preact";
 import type { DurableRefusals } from "../../watch/durable.ts";
-import { node, selectDurable } from "../model.ts";
-import { askForDurable } from "../requests.ts";
+import { selectDurable } from "../model.ts";
 import { nowSlow } from "../shell/ticks.ts";
 import { agoText, countOf } from "../words/durations.ts";
 import { idText } from "./ids.ts";
-import { useUpdates } from "./updates.ts";
+import { useAnswer } from "./updates.ts";
 
 export function Refused(
   scope: { readonly type: string; readonly actor?: string },
 ): JSX.Element | null {
-  const refusals = useSignal<DurableRefusals | null>(null);
-  useUpdates(async () => {
-    const found = await askForDurable<DurableRefusals | null>(node.peek(), {
-      what: "refused",
-      ...scope,
-    });
-    // The surrounding view says why a store fails.
-    refusals.value = "answer" in found ? found.answer : null;
-  });
-  if (!refusals.value?.count) return null;
-  const { count, isComplete, groups } = refusals.value;
+  const refusals = useAnswer<DurableRefusals>({ what: "refused", ...scope });
+  if (!refusals?.count) return null;
+  const { count, isComplete, groups } = refusals;
   const shown = groups.flatMap(({ events }) => events).length;
   return (
     <details class="durable-waiting stuck durable-refused">

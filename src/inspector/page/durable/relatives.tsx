@@ -6,6 +6,7 @@
 import type { JSX } from "preact";
 import type { DurableDetail } from "../../watch/durable.ts";
 import { selectDurable } from "../model.ts";
+import { Link } from "../shell/buttons.tsx";
 import { idText } from "./ids.ts";
 
 export function Relatives(
@@ -46,10 +47,8 @@ function Links(
     >
       {label}
       {ids.map((id) => (
-        <button
+        <Link
           key={id}
-          type="button"
-          class="link"
           title={id}
           onClick={() => selectDurable(id)}
         >
@@ -58,7 +57,7 @@ function Links(
               {names[id]} <span class="hint">{idText(id)}</span>
             </>
           )}
-        </button>
+        </Link>
       ))}
     </nav>
   );

@@ -60,7 +60,7 @@ export function StepList({ actor, onChange }: StepListProps): JSX.Element {
             : "No step is stored yet."}
         </p>
       )}
-      <ol>
+      <ol class="bare">
         {steps.map((step) => (
           <li
             key={`${step.work}\n${step.name}`}

@@ -5,9 +5,10 @@
  */
 import type { ChartNode } from "../../chart/chart.ts";
 import type { DurableDetail } from "../../watch/durable.ts";
-import type { ActorRow, Step } from "../../watch/frame.ts";
+import type { Step } from "../../watch/frame.ts";
 import type { stored } from "../model.ts";
 import { HistoryReader } from "../timeline/actor_history.ts";
+import { absentRow } from "../world.ts";
 import { stateValueOf } from "./state_value.ts";
 
 export function storedActorOf(
@@ -20,17 +21,10 @@ export function storedActorOf(
     chart && !actor.isFunction ? stateValueOf(chart, text) : text;
   // A function is in the state `running` until it is done, also after the failure that has parked it.
   const isParked = actor.isFunction && status === "parked";
-  const row: ActorRow = {
-    id,
-    name: id,
-    kind: "machine",
-    ...(actor.chart !== undefined && !actor.isFunction &&
-      { chart: actor.chart }),
+  const row = absentRow(id, actor.isFunction ? undefined : actor.chart, {
     status: status === "done" ? "done" : "active",
     value: isParked ? status : valueOf(actor.value),
-    events: 0,
-    restarts: 0,
-  };
+  });
   const isParkedAfter = (
     { number, type }: Pick<Step, "number" | "type">,
   ): boolean | undefined =>
@@ -41,7 +35,6 @@ export function storedActorOf(
     ...step,
     to: id,
     value: isParkedAfter(step) ? "parked" : valueOf(value),
-    trace: step.number,
     // The store doesn't have its transitions.
     fired: [],
   }));

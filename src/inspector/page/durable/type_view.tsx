@@ -7,6 +7,7 @@ import { type Signal, signal, useSignal } from "@preact/signals";
 import type { JSX } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import type { DurableOldest, DurableType } from "../../watch/durable.ts";
+import { QuietButton } from "../shell/buttons.tsx";
 import { Icon, ToneMark } from "../shell/icons.tsx";
 import { agoText, countOf, countText } from "../words/durations.ts";
 import { DurableList } from "./durable_list.tsx";
@@ -16,10 +17,9 @@ import { durableTypes, loadTypes, totalsOf } from "./type_state.ts";
 import { pilesOf } from "./piles.ts";
 import { Refused } from "./refused.tsx";
 import { RetryAll } from "./retry_all.tsx";
-import { useUpdates } from "./updates.ts";
+import { useAnswer } from "./updates.ts";
 import { Top } from "../keyed/top_keys.tsx";
-import { node, selectDurable } from "../model.ts";
-import { askForDurable } from "../requests.ts";
+import { selectDurable } from "../model.ts";
 import { nowSlow } from "../shell/ticks.ts";
 
 /** The chosen state. */
@@ -57,17 +57,10 @@ export function TypeView({ name }: { readonly name: string }): JSX.Element {
     const timer = setTimeout(() => keyPrefix.value = typed.value, typingMs);
     return () => clearTimeout(timer);
   }, [typed.value]);
-  const oldest = useSignal<DurableOldest | undefined>(undefined);
   const retries = useSignal(0);
   const field = useRef<HTMLLabelElement>(null);
-  useUpdates(async () => {
-    const found = await askForDurable<DurableOldest | null>(node.peek(), {
-      what: "oldest",
-      type: name,
-    });
-    // The list says why the store fails.
-    oldest.value = "answer" in found ? found.answer ?? undefined : undefined;
-  }, retries.value);
+  const request = { what: "oldest", type: name } as const;
+  const oldest = useAnswer<DurableOldest>(request, retries.value);
   const type = durableTypes.value?.find((one) => one.name === name);
   if (!type) {
     return (
@@ -80,7 +73,7 @@ export function TypeView({ name }: { readonly name: string }): JSX.Element {
   const { values } = choice.value;
   const chosen = pilesOf(
     type,
-    oldest.value,
+    oldest,
     (value) => [values?.includes(value) ?? true],
   ).get(true);
   const scope = { type: name, values };
@@ -101,7 +94,7 @@ export function TypeView({ name }: { readonly name: string }): JSX.Element {
             )}
             {chosen?.oldest && (
               <span>
-                {oldest.value!.isComplete ? "oldest" : "oldest found"}
+                {oldest!.isComplete ? "oldest" : "oldest found"}
                 {values && " in this state"}:{" "}
                 <button
                   type="button"
@@ -129,7 +122,7 @@ export function TypeView({ name }: { readonly name: string }): JSX.Element {
       <Refused type={name} />
       <TypeChart
         type={type}
-        oldest={oldest.value}
+        oldest={oldest}
         choose={(values, isStuck) => {
           choice.value = { values, isStuck };
           // On a small screen, the list is below the fold.
@@ -203,13 +196,9 @@ function States(
         </button>
       ))}
       {values.length > statesMax && !isOpen.value && (
-        <button
-          type="button"
-          class="quiet"
-          onClick={() => isOpen.value = true}
-        >
+        <QuietButton onClick={() => isOpen.value = true}>
           {countText(values.length - statesMax)} more
-        </button>
+        </QuietButton>
       )}
     </div>
   );

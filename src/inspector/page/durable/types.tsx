@@ -9,10 +9,10 @@ import { useLayoutEffect, useRef } from "preact/hooks";
 import type { DurableType } from "../../watch/durable.ts";
 import { durableId, selectDurable, selectedRow } from "../model.ts";
 import { redirect } from "../shell/fragment.ts";
-import { Icon, ToneMark } from "../shell/icons.tsx";
+import { Icon } from "../shell/icons.tsx";
 import { part } from "../shell/places.ts";
 import { nowSlow } from "../shell/ticks.ts";
-import { crashShownMs } from "../tree/tree_row.tsx";
+import { crashShownMs, Unhealthy } from "../tree/tree_row.tsx";
 import { agoText, countText } from "../words/durations.ts";
 import { loadTypes, totalsOf, typeActors } from "./type_state.ts";
 import { useUpdates } from "./updates.ts";
@@ -69,12 +69,7 @@ function Type({ type }: { readonly type: DurableType }): JSX.Element {
         <span class="unseen">actors</span>
       </span>
       {type.crashes && <Crashes {...type.crashes} />}
-      {stuck > 0 && (
-        <span class="tally look">
-          <ToneMark tone="troubled" />
-          {countText(stuck)} <span class="unseen">stuck</span>
-        </span>
-      )}
+      <Unhealthy count={stuck} noun="stuck" />
     </button>
   );
 }

@@ -3,8 +3,11 @@
  *
  * @module
  */
+import { useSignal } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
+import type { DurableRequest } from "../../watch/durable.ts";
 import { link, node } from "../model.ts";
+import { askForDurable } from "../requests.ts";
 
 /** Time from an answer to the next request, in ms, unless the caller has another. */
 const usualPauseMs = 4_000;
@@ -53,4 +56,19 @@ export function useUpdates(
     };
   }, [isLive, node.value, key]);
   return () => again.current();
+}
+
+/** The latest answer to a request that is repeated in this way. A failure gives none, since the view around it says why. */
+export function useAnswer<Answer>(
+  request: DurableRequest,
+  key?: unknown,
+  pauseMs?: number,
+): Answer | undefined {
+  const latest = useSignal<Answer | null>(null);
+  const update = async (): Promise<void> => {
+    const found = await askForDurable<Answer | null>(node.peek(), request);
+    latest.value = "answer" in found ? found.answer : null;
+  };
+  useUpdates(update, key, pauseMs);
+  return latest.value ?? undefined;
 }

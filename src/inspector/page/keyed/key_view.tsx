@@ -22,6 +22,7 @@ import {
 } from "../model.ts";
 import { askForDurable } from "../requests.ts";
 import { sentToStored } from "../send/send_state.ts";
+import { Link } from "../shell/buttons.tsx";
 import { crashInAddress } from "../shell/crash_link.ts";
 import { nowSlow } from "../shell/ticks.ts";
 import { HistoryReader } from "../timeline/actor_history.ts";
@@ -31,6 +32,7 @@ import { crashShownMs } from "../tree/tree_row.tsx";
 import { agoText, spanText } from "../words/durations.ts";
 import { stateOf } from "../words/state_text.ts";
 import { toneOf } from "../words/tone.ts";
+import { absentRow } from "../world.ts";
 import { useSave, useSaves } from "./saves.ts";
 import { MissingNote } from "../shell/missing_nodes.tsx";
 
@@ -133,13 +135,7 @@ export function KeyView(
         <div>
           <h2>
             <span class="actor-above">
-              <button
-                type="button"
-                class="link"
-                onClick={() => selectDurable(type.name)}
-              >
-                {type.name}
-              </button>
+              <Link onClick={() => selectDurable(type.name)}>{type.name}</Link>
               {" / "}
             </span>
             {key}
@@ -177,9 +173,7 @@ export function KeyView(
             nowSlow.value - crash.atMs < crashShownMs ? "key-crash" : ""
           }`}
         >
-          <button
-            type="button"
-            class="link"
+          <Link
             onClick={() => {
               // A key that has gone idle since has no chart yet.
               if (!stored.value) showEnded(type, crash, reader);
@@ -189,7 +183,7 @@ export function KeyView(
             }}
           >
             Crashed {agoText(nowSlow.value - crash.atMs)}
-          </button>: {crash.causes[0]}
+          </Link>: {crash.causes[0]}
         </p>
       )}
       {isAbsent.value && <MissingNote />}
@@ -247,27 +241,11 @@ function showSaved(
   { value, status, context, timers, postponed }: SavedKey,
   reader: HistoryReader,
 ): void {
-  const row = absentRow(id, type, { status, value });
+  const row = absentRow(id, type.chart, { status, value });
   reader.add({ atMs: nowMs(), all: [row] });
   const detail = { id, context, timers, postponed, mailbox: 0 },
     { history } = reader;
   stored.value = { row, detail, history, logs: [], isAsleep: true };
-}
-
-function absentRow(
-  id: string,
-  { chart }: DurableType,
-  state: Pick<ActorRow, "status" | "value">,
-): ActorRow {
-  return {
-    id,
-    name: id,
-    kind: "machine",
-    ...chart !== undefined && { chart },
-    ...state,
-    events: 0,
-    restarts: 0,
-  };
 }
 
 /** Shows a key that doesn't run as it was before its crash. */
@@ -277,7 +255,7 @@ function showEnded(
   reader: HistoryReader,
 ): void {
   const { path: id, atMs, value = {} } = crash;
-  const row = absentRow(id, type, { status: "error", value });
+  const row = absentRow(id, type.chart, { status: "error", value });
   // Without states, so that their bars end here.
   reader.add({ atMs, all: [{ ...row, value: {} }] });
   const { history } = reader;

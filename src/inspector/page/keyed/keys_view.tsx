@@ -10,6 +10,7 @@ import type { KeyHost, ListedKey } from "../../watch/keyed.ts";
 import { useUpdates } from "../durable/updates.ts";
 import { node, selectDurable } from "../model.ts";
 import { askForDurable } from "../requests.ts";
+import { QuietButton } from "../shell/buttons.tsx";
 import { Icon, ToneMark } from "../shell/icons.tsx";
 import { shortName } from "../shell/node_menu.tsx";
 import { nowSlow } from "../shell/ticks.ts";
@@ -108,19 +109,13 @@ function Saved(
       {saves.toSorted((a, b) => byKey.compare(a.id, b.id)).map((
         { id, value, changedAtMs, postponed },
       ) => (
-        <button
-          key={id}
-          type="button"
-          class="quiet"
-          title={id}
-          onClick={() => selectDurable(id)}
-        >
+        <QuietButton key={id} title={id} onClick={() => selectDurable(id)}>
           <span class="tree-name mono">{id.slice(type.length + 1)}</span>
           <Postponed count={postponed} />
           <span class="tree-state key-saved">
             {value && `${value}, `}saved {agoText(nowSlow.value - changedAtMs)}
           </span>
-        </button>
+        </QuietButton>
       ))}
       {saves.length === durablePage && (
         <p class="hint">There may be more. Search to find them.</p>
@@ -144,10 +139,8 @@ function Crashes(
       {Array.from(
         Map.groupBy(all, ({ key }) => key),
         ([key, crashes]) => (
-          <button
+          <QuietButton
             key={key}
-            type="button"
-            class="quiet"
             title={crashes[0]!.error}
             onClick={() => selectDurable(`${type}/${key}`)}
           >
@@ -158,7 +151,7 @@ function Crashes(
               {agoText(nowSlow.value - crashes[0]!.atMs)}
             </span>
             <span class="key-error">{crashes[0]!.error}</span>
-          </button>
+          </QuietButton>
         ),
       )}
     </section>
@@ -219,7 +212,7 @@ function Key(
       <ToneMark tone={toneOf(row)} />
       <span class="tree-name mono">{key}</span>
       {from !== undefined && (
-        <span class="key-from">from {shortName(from)}</span>
+        <span class="key-from clipped">from {shortName(from)}</span>
       )}
       <Postponed count={postponed} />
       <span class="tree-state">{shortState(row)}</span>

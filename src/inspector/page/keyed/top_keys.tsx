@@ -10,6 +10,7 @@ import { keyText } from "../durable/ids.ts";
 import { useUpdates } from "../durable/updates.ts";
 import { node, selectDurable } from "../model.ts";
 import { askForDurable } from "../requests.ts";
+import { QuietButton } from "../shell/buttons.tsx";
 
 const figure = new Intl.NumberFormat("en", { maximumFractionDigits: 1 });
 
@@ -61,10 +62,8 @@ function List(
       <h3>{title}</h3>
       {keys.length === 0 && <p class="hint">None</p>}
       {keys.map(({ id, rate, size, node }) => (
-        <button
+        <QuietButton
           key={id}
-          type="button"
-          class="quiet"
           title={node ? `${id} on ${node}` : id}
           onClick={() => selectDurable(id)}
         >
@@ -72,7 +71,7 @@ function List(
           <span class="tree-state">
             {figure.format(rate)}/s · {figure.format(size / 1_000)} kB
           </span>
-        </button>
+        </QuietButton>
       ))}
     </section>
   );

@@ -3,16 +3,11 @@
  *
  * @module
  */
-import { type Signal, signal } from "@preact/signals";
+import { computed, type ReadonlySignal } from "@preact/signals";
+import { matching } from "../shell/narrow.ts";
 
-const finger = matchMedia("(pointer: coarse)");
+const isFinger = matching("(pointer: coarse)");
 
-export const rowPx: Signal<number> = signal(heightOf(finger.matches));
-
-finger.addEventListener("change", ({ matches }) => {
-  rowPx.value = heightOf(matches);
-});
-
-function heightOf(isFinger: boolean): number {
-  return isFinger ? 40 : 30;
-}
+export const rowPx: ReadonlySignal<number> = computed(() =>
+  isFinger.value ? 40 : 30
+);

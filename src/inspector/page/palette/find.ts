@@ -6,7 +6,7 @@
 import type { DurableActor, DurableType } from "../../watch/durable.ts";
 import type { ActorRow } from "../../watch/frame.ts";
 import type { KeyHost } from "../../watch/keyed.ts";
-import { callers } from "../cluster/callers.ts";
+import { callers } from "../cluster/labels.ts";
 import { durableTypes, keyedTypes, totalText } from "../durable/type_state.ts";
 import { about, look, moment, node, select, selectDurable } from "../model.ts";
 import { ownActors } from "../own_actors.ts";

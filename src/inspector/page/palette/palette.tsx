@@ -12,6 +12,7 @@ import {
   useRef,
   useState,
 } from "preact/hooks";
+import { isPaletteOpen } from "../shell/commands.ts";
 import { Icon, ToneMark } from "../shell/icons.tsx";
 import { countText } from "../words/durations.ts";
 import { toneOf } from "../words/tone.ts";
@@ -23,17 +24,12 @@ import {
   type PaletteItem,
   sectionsNow,
 } from "./find.ts";
-import { isPaletteOpen } from "./palette_state.ts";
 import { MissingNote } from "../shell/missing_nodes.tsx";
 
 /** Pause after a key before the server is asked, in ms. */
 const typingMs = 150;
 
-export function Palette(): JSX.Element | null {
-  return isPaletteOpen.value ? <OpenPalette /> : null;
-}
-
-function OpenPalette(): JSX.Element {
+export function Palette(): JSX.Element {
   const dialog = useRef<HTMLDialogElement>(null);
   const query = useSignal("");
   const at = useSignal(0);
@@ -75,7 +71,7 @@ function OpenPalette(): JSX.Element {
   return (
     <dialog
       ref={dialog}
-      class="palette"
+      class="palette floating"
       aria-label="Search or run"
       onCancel={(event) => {
         event.preventDefault();
@@ -168,8 +164,8 @@ function Option({ item, id, isCurrent, run }: {
       onClick={run}
     >
       {row && <ToneMark tone={toneOf(row)} />}
-      <span class="palette-text">{text}</span>
-      {hint && <span class="hint">{hint}</span>}
+      <span class="palette-text clipped">{text}</span>
+      {hint && <span class="hint clipped">{hint}</span>}
       {shortcut && <kbd>{shortcut}</kbd>}
     </div>
   );

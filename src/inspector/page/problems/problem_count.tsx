@@ -39,7 +39,7 @@ export function ProblemsButton(): JSX.Element | null {
       onClick={() => part.value = isOpen ? "chart" : "problems"}
     >
       <Icon name={isQuiet ? "done" : "lost"} />
-      <span class="problems-label">
+      <span class="problems-label clipped">
         {isQuiet ? "No known problems" : "Problems"}
       </span>
       <ProblemCount />

@@ -4,12 +4,13 @@
  * @module
  */
 import type { JSX } from "preact";
+import { eventText } from "../../chart/trigger.ts";
 import { isTrouble, outcomeText } from "../../watch/recent.ts";
 import { filter } from "../actor/event_filter.ts";
 import { keyedTypeOf } from "../durable/type_state.ts";
 import { about, durableId, link, node, selectedPath } from "../model.ts";
+import { Link } from "../shell/buttons.tsx";
 import { history } from "../timeline/steps.ts";
-import { eventText } from "../words/event_text.ts";
 import { seekerOf } from "../words/sought.ts";
 import { foldsOf } from "./folds.ts";
 import { RecentRows } from "./recent_rows.tsx";
@@ -64,14 +65,12 @@ function Earlier({ actor }: { readonly actor: string }): JSX.Element | null {
     <div class="recent-earlier" role="group" aria-label="Kept by the node">
       <h3 class="hint">
         Kept by the node
-        <button
-          type="button"
-          class="link"
+        <Link
           onClick={() =>
             searchRecent(actor.slice(isKey ? actor.indexOf("/") + 1 : 0))}
         >
           Search all nodes
-        </button>
+        </Link>
       </h3>
       <RecentRows
         folds={foldsOf(events, actor).map((fold) => fold.toReversed())

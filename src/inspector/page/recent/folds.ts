@@ -8,9 +8,7 @@
  *
  * @module
  */
-import type { RecentAnswer } from "../../watch/recent.ts";
-
-type Found = RecentAnswer["events"][number];
+import type { Found } from "./recent_state.ts";
 
 /** Fewer events are as quick to read as their fold. */
 const foldMin = 3;

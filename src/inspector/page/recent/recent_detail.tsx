@@ -4,9 +4,10 @@
  * @module
  */
 import type { JSX } from "preact";
-import { useMemo, useState } from "preact/hooks";
+import { useMemo } from "preact/hooks";
 import type { ChartNode } from "../../chart/chart.ts";
 import { activeStates } from "../../chart/state_tree.ts";
+import { eventText } from "../../chart/trigger.ts";
 import type { StateValue } from "../../watch/frame.ts";
 import { actorText, detailLines, printable } from "../../watch/recent.ts";
 import { LitChart } from "../chart/chart.tsx";
@@ -15,10 +16,10 @@ import type { Lit } from "../chart/lit.ts";
 import { useLoadedChart } from "../chart/use_chart.ts";
 import { durableTypes, keyedTypes } from "../durable/type_state.ts";
 import { about, otherNode } from "../model.ts";
+import { QuietButton } from "../shell/buttons.tsx";
 import { fragmentOf, type Place } from "../shell/fragment_text.ts";
 import { Icon } from "../shell/icons.tsx";
 import { timeText } from "../words/durations.ts";
-import { eventText } from "../words/event_text.ts";
 import { HowToGetDetails } from "./recent_nodes.tsx";
 import { Outcome } from "./recent_rows.tsx";
 import { type Found, idOf, openEvent } from "./recent_state.ts";
@@ -48,14 +49,9 @@ export function RecentDetail(
             </p>
           )}
         </div>
-        <button
-          type="button"
-          class="quiet"
-          aria-label="Close"
-          onClick={() => openEvent(undefined)}
-        >
+        <QuietButton aria-label="Close" onClick={() => openEvent(undefined)}>
           <Icon name="close" />
-        </button>
+        </QuietButton>
       </header>
       {event && (
         <>
@@ -83,28 +79,20 @@ function Details({ event }: { readonly event: Found }): JSX.Element | null {
   const lines = [...detailLines(event), ...sends];
   if (lines.length === 0) return null;
   return (
-    <ul aria-label="Details" tabIndex={0}>
+    <ul class="bare" aria-label="Details" tabIndex={0}>
       {lines.map((line, at) => <li key={at}>{printable(line)}</li>)}
     </ul>
   );
 }
 
 function ChartThen({ event }: { readonly event: Found }): JSX.Element {
-  const [attempt, setAttempt] = useState(0);
   const from = { node: otherNode(event.node) };
-  const { chart, hasFailed } = useLoadedChart(event.chart, attempt, from);
+  const { chart, ...loading } = useLoadedChart(event.chart, from);
   const lit = useMemo(() => chart && litBy(event, chart), [chart]);
   if (event.chart === undefined) {
     return <p class="empty">There is no statechart for this event.</p>;
   }
-  if (!chart || !lit) {
-    return (
-      <NoChart
-        hasFailed={hasFailed}
-        retry={() => setAttempt(attempt + 1)}
-      />
-    );
-  }
+  if (!chart || !lit) return <NoChart {...loading} />;
   const { actor: name, chart: chartKey, beforeValue: value } = event;
   return <LitChart {...{ name, chartKey, chart, value, lit, from }} />;
 }

@@ -33,7 +33,7 @@ export function Reach(
     .filter((name) => nodes.every(({ node }) => node !== name))
     .map((node) => ({ node, unknown: "It has disconnected" }));
   return (
-    <ul class="recent-reach hint" aria-label="Searched nodes" tabIndex={0}>
+    <ul class="recent-reach hint bare" aria-label="Searched nodes" tabIndex={0}>
       {[...gone, ...nodes].map((one) => (
         <li key={one.node} title={one.node}>
           <strong>{shortName(one.node)}</strong>{" "}

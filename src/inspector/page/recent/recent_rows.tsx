@@ -5,13 +5,14 @@
  */
 import { useSignal } from "@preact/signals";
 import type { JSX } from "preact";
+import { eventText } from "../../chart/trigger.ts";
 import { actorText, isTrouble, printable } from "../../watch/recent.ts";
 import { movesOf } from "../actor/changes.ts";
 import { idText } from "../durable/ids.ts";
+import { FoldLink } from "../shell/buttons.tsx";
 import { ToneMark } from "../shell/icons.tsx";
 import { shortName } from "../shell/node_menu.tsx";
 import { timeText, zoneText } from "../words/durations.ts";
-import { eventText } from "../words/event_text.ts";
 import { innermostText } from "../words/state_text.ts";
 import { type Found, idOf } from "./recent_state.ts";
 
@@ -25,7 +26,7 @@ export function RecentRows(
   { folds, ...choice }: Choice & { readonly folds: readonly Found[][] },
 ): JSX.Element {
   return (
-    <ol class="recent-rows">
+    <ol class="recent-rows bare">
       {folds.map((events) => (
         <Fold key={idOf(events[0]!)} events={events} {...choice} />
       ))}
@@ -48,13 +49,13 @@ function Fold(
     >
       <time title={zoneText(event.atMs)}>{timeText(event.atMs)}</time>
       <span
-        class="recent-actor"
+        class="recent-actor clipped"
         title={printable(`${event.actor} on ${event.node}`)}
       >
         {printable(idText(actorText(event)))}{" "}
         <span class="hint">on {shortName(event.node)}</span>
       </span>
-      <span class="recent-type mono" title={printable(event.payload)}>
+      <span class="recent-type mono clipped" title={printable(event.payload)}>
         {printable(eventText(event.type))}{" "}
         <span class="hint">{printable(event.payload)}</span>
       </span>
@@ -65,15 +66,10 @@ function Fold(
     <li class={toneOf(first!)}>
       {row(first!)}
       {more.length > 0 && (
-        <button
-          type="button"
-          class="link"
-          aria-expanded={isOpen.value}
-          onClick={() => isOpen.value = !isOpen.value}
-        >
+        <FoldLink isOpen={isOpen}>
           {isOpen.value ? "Hide" : "Show"} {more.length} similar events
           {more[0]!.actor !== first!.actor && " of other actors"}
-        </button>
+        </FoldLink>
       )}
       {isOpen.value && more.map(row)}
     </li>

@@ -10,6 +10,7 @@ import type { SentEvent } from "../../watch/source.ts";
 import { withValue } from "../actor/context_at.ts";
 import { nowMs, selectedRow } from "../model.ts";
 import { announce } from "../shell/announcements.ts";
+import { QuietButton } from "../shell/buttons.tsx";
 import { Icon } from "../shell/icons.tsx";
 import { agoText } from "../words/durations.ts";
 import { FieldInput } from "./field_input.tsx";
@@ -97,7 +98,7 @@ function Form({ draft }: { readonly draft: Draft }): JSX.Element {
   return (
     <form
       ref={form}
-      class="send"
+      class="send floating"
       aria-label={`Send ${givenType || "an event"}`}
       onSubmit={send}
       onKeyDown={(key) => {
@@ -204,9 +205,9 @@ function Form({ draft }: { readonly draft: Draft }): JSX.Element {
         >
           {isSending.value ? "Sending…" : "Send"}
         </button>
-        <button type="button" class="quiet" onClick={close}>
+        <QuietButton onClick={close}>
           {answer.value === undefined ? "Cancel" : "Close"}
-        </button>
+        </QuietButton>
       </div>
     </form>
   );

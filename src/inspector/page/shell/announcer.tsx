@@ -18,8 +18,8 @@ export function Announcer(): JSX.Element {
           class={shown.isUnseen
             ? "unseen"
             : shown.isBad
-            ? "toast bad"
-            : "toast"}
+            ? "toast floating bad"
+            : "toast floating"}
         >
           {shown.isBad && <Icon name="lost" />}
           {shown.text}

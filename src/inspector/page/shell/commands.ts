@@ -8,7 +8,6 @@ import { mode } from "../chart/chart_state.ts";
 import { typeActors } from "../durable/type_state.ts";
 import { moment, select, selected } from "../model.ts";
 import { ownActors } from "../own_actors.ts";
-import { isPaletteOpen } from "../palette/palette_state.ts";
 import { goAlong, goLive, pauseOrPlay } from "../timeline/playhead.ts";
 import { eventTimes, history } from "../timeline/steps.ts";
 import { keep, kept } from "./kept.ts";
@@ -28,6 +27,7 @@ export const hasShortcuts: Signal<boolean> = signal(
 );
 
 export const isHelpOpen: Signal<boolean> = signal(false);
+export const isPaletteOpen: Signal<boolean> = signal(false);
 
 const common: readonly Command[] = [
   { name: "Next actor", key: "j", run: () => selectNext(1) },

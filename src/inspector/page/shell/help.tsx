@@ -20,11 +20,7 @@ const others: readonly (readonly [string, string])[] = [
   ["Escape", "Close, or leave the chart"],
 ];
 
-export function Help(): JSX.Element | null {
-  return isHelpOpen.value ? <OpenHelp /> : null;
-}
-
-function OpenHelp(): JSX.Element {
+export function Help(): JSX.Element {
   const dialog = useRef<HTMLDialogElement>(null);
   useLayoutEffect(() => dialog.current!.showModal(), []);
   const keys = [
@@ -36,7 +32,7 @@ function OpenHelp(): JSX.Element {
   return (
     <dialog
       ref={dialog}
-      class="dialog"
+      class="dialog floating"
       aria-labelledby="help-title"
       onClose={() => isHelpOpen.value = false}
     >

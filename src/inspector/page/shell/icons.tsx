@@ -4,7 +4,6 @@
  * @module
  */
 import type { JSX } from "preact";
-import type { ActorKind } from "../../watch/frame.ts";
 import type { Tone } from "../words/tone.ts";
 
 /** Drawn as lines of 1.5 px. */
@@ -47,7 +46,12 @@ const paths = {
     "M3 4.5c0-1.1 2.2-2 5-2s5 .9 5 2-2.2 2-5 2-5-.9-5-2zM3 4.5v7c0 1.1 2.2 2 5 2s5-.9 5-2v-7M3 8c0 1.1 2.2 2 5 2s5-.9 5-2",
   remove: "M3 4.5h10M6 4.5v-2h4v2M4.5 4.5l.5 9h6l.5-9",
   full: "M9.5 2.5h4v4M13.5 2.5 9 7M6.5 13.5h-4v-4M2.5 13.5 7 9",
-  more: "M4 8h.01M8 8h.01M12 8h.01",
+  follow:
+    "M8 2.5v2M8 11.5v2M2.5 8h2M11.5 8h2M8 5.5a2.5 2.5 0 1 0 0 5 2.5 2.5 0 0 0 0-5z",
+  fold:
+    "M3 5.5h10M3 10.5h10M8 1.5v2.5L6.5 3M8 4l1.5-1M8 14.5V12l-1.5 1M8 12l1.5 1",
+  direction: "M3 4h7a3 3 0 0 1 3 3v5M10.5 9.5 13 12l2-2.5",
+  fit: "M3 6V3h3M10 3h3v3M13 10v3h-3M6 13H3v-3",
 } as const;
 
 export type IconName = keyof typeof paths;
@@ -57,14 +61,6 @@ export function Icon({ name }: { readonly name: IconName }): JSX.Element {
     <svg class="icon" viewBox="0 0 16 16" aria-hidden="true">
       <path d={paths[name]} />
     </svg>
-  );
-}
-
-export function KindIcon({ kind }: { readonly kind: ActorKind }): JSX.Element {
-  return (
-    <span class={`kind kind-${kind}`} title={kind}>
-      <Icon name={kind} />
-    </span>
   );
 }
 

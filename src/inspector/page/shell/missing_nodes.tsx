@@ -9,6 +9,7 @@ import { lostNodes } from "../cluster/glances.ts";
 import { keyedTypes } from "../durable/type_state.ts";
 import { link } from "../model.ts";
 import { overviews } from "../tree/remote_actors.tsx";
+import { QuietButton } from "./buttons.tsx";
 import { ToneMark } from "./icons.tsx";
 import { part } from "./places.ts";
 
@@ -34,17 +35,15 @@ export function MissingNodes(): JSX.Element {
   return (
     <section class="side-list" aria-label="Nodes left out">
       {[...missingNodes.value].map(([node, why]) => (
-        <button
+        <QuietButton
           key={node}
-          type="button"
-          class="quiet"
           title={node}
           onClick={() => part.value = "cluster"}
         >
           <ToneMark tone={why === "no answer" ? "troubled" : "plain"} />
           <span class="tree-name">{node}</span>
           <span class="tree-state">{why}</span>
-        </button>
+        </QuietButton>
       ))}
     </section>
   );

@@ -1,13 +1,16 @@
 /**
- * Whether the screen is as narrow as that of a phone.
+ * Media queries, such as whether the screen is as narrow as that of a phone.
  *
  * @module
  */
-import { type Signal, signal } from "@preact/signals";
+import { type ReadonlySignal, signal } from "@preact/signals";
 
 /** As in the style sheets. */
-const narrow = matchMedia("(max-width: 800px)");
+export const isNarrow: ReadonlySignal<boolean> = matching("(max-width: 800px)");
 
-export const isNarrow: Signal<boolean> = signal(narrow.matches);
-
-narrow.addEventListener("change", ({ matches }) => isNarrow.value = matches);
+/** Whether a media query matches, for as long as the page is open. */
+export function matching(query: string): ReadonlySignal<boolean> {
+  const media = matchMedia(query), isMatch = signal(media.matches);
+  media.addEventListener("change", ({ matches }) => isMatch.value = matches);
+  return isMatch;
+}

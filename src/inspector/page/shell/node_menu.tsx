@@ -15,6 +15,7 @@ import { logOut } from "../session.ts";
 import { countText } from "../words/durations.ts";
 import { announce } from "./announcements.ts";
 import { Brand } from "./brand.tsx";
+import { QuietButton } from "./buttons.tsx";
 import { Icon } from "./icons.tsx";
 import { chooseTheme, theme, themes } from "./theme.ts";
 
@@ -60,14 +61,14 @@ export function NodeMenu(): JSX.Element {
         onClick={() => isOpen.value = !isOpen.value}
       >
         <Brand />
-        <span class="node-name">{shortName(shown)}</span>
+        <span class="node-name clipped">{shortName(shown)}</span>
         {nodes.length > 1 && (
           <span class="hint">of {countText(nodes.length)} nodes</span>
         )}
         <Icon name="open" />
       </button>
       {isOpen.value && (
-        <div class="menu">
+        <div class="menu floating">
           {nodes.length > 1 && (
             <Nodes
               shown={shown}
@@ -76,10 +77,10 @@ export function NodeMenu(): JSX.Element {
           )}
           <Colours />
           {about.value?.login && (
-            <button type="button" class="quiet" onClick={leave}>
+            <QuietButton onClick={leave}>
               <Icon name="leave" />
               Log out {about.value.viewer.name}
-            </button>
+            </QuietButton>
           )}
         </div>
       )}

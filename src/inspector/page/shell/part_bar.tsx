@@ -6,6 +6,7 @@
 import type { JSX } from "preact";
 import { ProblemCount } from "../problems/problem_count.tsx";
 import { isNode } from "../problems/problem_state.ts";
+import { QuietButton } from "./buttons.tsx";
 import { Icon, type IconName } from "./icons.tsx";
 import { type Part, part } from "./places.ts";
 
@@ -25,17 +26,15 @@ export function PartBar(): JSX.Element {
   return (
     <nav class="part-bar" aria-label="Parts of the page">
       {shown.map(([id, label, icon]) => (
-        <button
-          type="button"
+        <QuietButton
           key={id}
-          class="quiet"
           aria-current={part.value === id ? "page" : undefined}
           onClick={() => part.value = id}
         >
           <Icon name={icon} />
           {label}
           {id === "problems" && <ProblemCount />}
-        </button>
+        </QuietButton>
       ))}
     </nav>
   );

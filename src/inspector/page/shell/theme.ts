@@ -5,6 +5,7 @@
  */
 import { computed, effect, type Signal, signal } from "@preact/signals";
 import { keep, kept } from "./kept.ts";
+import { matching } from "./narrow.ts";
 
 export const themes = ["system", "light", "dark"] as const;
 export type Theme = typeof themes[number];
@@ -13,17 +14,13 @@ export const theme: Signal<Theme> = signal(
   themes.find((theme) => theme === kept("theme")) ?? "system",
 );
 
-const darkSystem = matchMedia("(prefers-color-scheme: dark)");
-const isSystemDark = signal(darkSystem.matches);
+const isSystemDark = matching("(prefers-color-scheme: dark)");
 const colours = computed(() =>
   theme.value !== "system" ? theme.value : isSystemDark.value ? "dark" : "light"
 );
 
 /** Keeps the page in these colours. */
 export function applyTheme(): void {
-  darkSystem.addEventListener("change", ({ matches }) => {
-    isSystemDark.value = matches;
-  });
   effect(() => {
     document.documentElement.dataset.theme = colours.value;
   });

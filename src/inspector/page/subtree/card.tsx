@@ -7,8 +7,7 @@ import type { JSX } from "preact";
 import type { ActorRow } from "../../watch/frame.ts";
 
 import { actionsFor } from "../actor/actor_actions.tsx";
-import { callers } from "../cluster/callers.ts";
-import { memberLabels } from "../cluster/labels.ts";
+import { callers, memberLabels } from "../cluster/labels.ts";
 import { totalText } from "../durable/type_state.ts";
 import { Crashes } from "../durable/types.tsx";
 import { moment, nowMs, past, select, selected } from "../model.ts";

@@ -9,6 +9,7 @@ import { useLayoutEffect, useRef } from "preact/hooks";
 import type { RestartBudget } from "../../watch/frame.ts";
 import { budgetText } from "../actor/actor_head.tsx";
 import { detail, moment, select } from "../model.ts";
+import { QuietButton } from "../shell/buttons.tsx";
 import { Icon, ToneMark } from "../shell/icons.tsx";
 import { nowSlow } from "../shell/ticks.ts";
 import { recording } from "../timeline/playhead.ts";
@@ -127,9 +128,7 @@ function Crashes({ top }: { readonly top: Branch }): JSX.Element {
       <h2>Latest crashes</h2>
       {latest.length === 0 && <p class="hint">None.</p>}
       {latest.map(({ path, mark, atMs, causes }) => (
-        <button
-          type="button"
-          class="quiet"
+        <QuietButton
           key={path}
           title={causes.join("\nbecause ")}
           onClick={() => {
@@ -141,7 +140,7 @@ function Crashes({ top }: { readonly top: Branch }): JSX.Element {
           <b>{path === top.key ? top.row.name : path.slice(prefix.length)}</b>
           <span class="hint">{agoText(nowSlow.value - atMs)}</span>
           <span>{causes[0]}</span>
-        </button>
+        </QuietButton>
       ))}
     </section>
   );
@@ -172,9 +171,7 @@ function Members({ listed }: { readonly listed: Branch }): JSX.Element {
         </button>
       </h2>
       {rows.map((row) => (
-        <button
-          type="button"
-          class="quiet"
+        <QuietButton
           key={row.name}
           onClick={() => select(row.id)}
         >
@@ -182,7 +179,7 @@ function Members({ listed }: { readonly listed: Branch }): JSX.Element {
           <b>{row.name}</b>
           <span class="hint">{shortState(row)}</span>
           <Restarts {...row} />
-        </button>
+        </QuietButton>
       ))}
       {ids.length > max.value && (
         <button

@@ -5,8 +5,8 @@
  */
 import { useSignal } from "@preact/signals";
 import type { JSX, TargetedPointerEvent } from "preact";
+import { eventText } from "../../chart/trigger.ts";
 import { timeText } from "../words/durations.ts";
-import { eventText } from "../words/event_text.ts";
 import { type ActorHistory, phasesOf } from "./actor_history.ts";
 import { goLive, goTo, isPlaying, playhead, recording } from "./playhead.ts";
 import { leavesOf, pxPerMs, type Window } from "./reel.ts";
@@ -141,7 +141,7 @@ function Peek(
   const step = history.steps.find((one) => one.atMs === atMs);
   const [phase] = phasesOf(history, atMs, atMs);
   return (
-    <div class="film-peek" style={{ left }}>
+    <div class="film-peek floating" style={{ left }}>
       <span class="mono">{timeText(atMs)}</span>
       {step && <strong>{eventText(step.type)}</strong>}
       <span>

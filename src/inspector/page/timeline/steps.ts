@@ -12,6 +12,7 @@ import type {
 } from "../../watch/frame.ts";
 import { isClusterAlone } from "../cluster/selection.ts";
 import { past, selectedPath, selectedRow, stored } from "../model.ts";
+import { absentRow } from "../world.ts";
 import { type ActorHistory, phasesOf } from "./actor_history.ts";
 import { news, playhead, recording, stopAt } from "./playhead.ts";
 import { type BarTime, shortTime } from "./short_time.ts";
@@ -50,16 +51,12 @@ export const rowShown: ReadonlySignal<ActorRow | undefined> = computed(() => {
   const crash = crashShown.value;
   if (selectedRow.value || !crash) return selectedRow.value;
   const { path, chart, value } = crash;
-  return {
-    id: path,
+  return absentRow(path, chart, {
     name: path.split("/").at(-1)!,
     kind: chart === undefined ? "other" : "machine",
-    ...chart !== undefined && { chart },
     ...value !== undefined && { value },
     status: "error",
-    events: 0,
-    restarts: 0,
-  };
+  });
 });
 
 /** Shows the moment before a crash of the selected actor. Its time may have changed since it was drawn. */

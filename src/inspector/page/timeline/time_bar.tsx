@@ -7,6 +7,7 @@ import { useSignal } from "@preact/signals";
 import type { JSX, TargetedEvent } from "preact";
 import { useRef } from "preact/hooks";
 import { link, selectedPath, stored } from "../model.ts";
+import { Link, QuietButton } from "../shell/buttons.tsx";
 import { Icon, type IconName, ToneMark } from "../shell/icons.tsx";
 import { nowFast, nowSlow } from "../shell/ticks.ts";
 import { isSilent } from "../silence.ts";
@@ -149,15 +150,9 @@ function Tool(
   },
 ): JSX.Element {
   return (
-    <button
-      type="button"
-      class="quiet"
-      title={name}
-      aria-label={name}
-      onClick={act}
-    >
+    <QuietButton title={name} aria-label={name} onClick={act}>
       <Icon name={icon} />
-    </button>
+    </QuietButton>
   );
 }
 
@@ -197,14 +192,9 @@ function Files(): JSX.Element {
   };
   return (
     <div class="time-files">
-      <button
-        type="button"
-        class="link"
-        title="Save everything recorded so far"
-        onClick={saveRecording}
-      >
+      <Link title="Save everything recorded so far" onClick={saveRecording}>
         Save
-      </button>
+      </Link>
       <label class="link" title="Open a recording">
         Open
         <input

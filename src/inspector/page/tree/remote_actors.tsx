@@ -15,6 +15,7 @@ import type { NodeOverview } from "../../server/about.ts";
 import { useUpdates } from "../durable/updates.ts";
 import { about, link, look, node, past, selectPath } from "../model.ts";
 import { askForOverviews } from "../requests.ts";
+import { QuietButton } from "../shell/buttons.tsx";
 import { ToneMark } from "../shell/icons.tsx";
 import { shortName } from "../shell/node_menu.tsx";
 import { part } from "../shell/places.ts";
@@ -66,16 +67,14 @@ export function RemoteActors(): JSX.Element {
 }
 
 function Actors({ node, rows, count }: NodeOverview): JSX.Element {
-  const badge = <span class="tree-node mono">{shortName(node)}</span>;
+  const badge = <span class="tree-node mono clipped">{shortName(node)}</span>;
   // The states on other nodes aren't recorded.
   const isLive = !past.value;
   return (
     <>
       {rows.map((row) => (
-        <button
+        <QuietButton
           key={row.name}
-          type="button"
-          class="quiet"
           title={`${row.name} on ${node}`}
           onClick={() => selectRemote(node, row.name)}
         >
@@ -84,17 +83,13 @@ function Actors({ node, rows, count }: NodeOverview): JSX.Element {
           {badge}
           <span class="tree-state">{isLive && shortState(row)}</span>
           {isLive && <Restarts {...row} />}
-        </button>
+        </QuietButton>
       ))}
       {count > rows.length && (
-        <button
-          type="button"
-          class="quiet"
-          onClick={() => look(node)}
-        >
+        <QuietButton onClick={() => look(node)}>
           <span class="hint">{countText(count - rows.length)} more on</span>
           {badge}
-        </button>
+        </QuietButton>
       )}
     </>
   );
