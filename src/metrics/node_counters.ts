@@ -6,12 +6,22 @@
 import type { NodeEvent } from "../api/events.ts";
 import type { TimerStep } from "../otp/mod.ts";
 import type { Tally } from "../ports/world.ts";
+import { getOrInsert } from "../wire/built_ins.ts";
 import { ActorLabels, namedHistogramsMax } from "./actor_labels.ts";
-import { Counter, counter, type Family, Histogram } from "./registry.ts";
+import {
+  type Cell,
+  Counter,
+  counter,
+  type Family,
+  Histogram,
+  seriesMax,
+} from "./registry.ts";
 import type { DurableCounters } from "./durable_counters.ts";
 import { KeyedCounters } from "./keyed_counters.ts";
 
 const perSecond = 1_000;
+
+type Kinds = Map<string, readonly [datagrams: Cell, bytes: Cell]>;
 
 export class NodeCounters {
   readonly durable: DurableCounters;
@@ -84,6 +94,11 @@ export class NodeCounters {
     help: "Lost connections to other nodes.",
     labels: ["reason"],
   });
+  /** The series of datagrams and their bytes, by direction, port and kind. Finding them by their labels takes longer. */
+  readonly #cells = {
+    in: new Map<string, Kinds>(),
+    out: new Map<string, Kinds>(),
+  };
   readonly #troubled = new ActorLabels();
   readonly #timed = new ActorLabels(namedHistogramsMax);
 
@@ -113,8 +128,20 @@ export class NodeCounters {
   }
 
   readonly datagram: Tally["datagram"] = (port, direction, kind, bytes) => {
-    this.#datagrams.add([port, direction, kind]);
-    this.#bytes.add([port, direction], bytes);
+    const ports = this.#cells[direction];
+    let cells = ports.get(port)?.get(kind);
+    if (!cells) {
+      // Most are from removed overlays. Clearing the cache only costs new lookups.
+      if (ports.size >= seriesMax) ports.clear();
+      cells = [
+        this.#datagrams.cell([port, direction, kind]),
+        this.#bytes.cell([port, direction]),
+      ];
+      const kinds = getOrInsert(ports, port, (): Kinds => new Map());
+      if (kinds.size < seriesMax) kinds.set(kind, cells);
+    }
+    cells[0].value++;
+    cells[1].value += bytes;
   };
 
   handle(event: NodeEvent): void {

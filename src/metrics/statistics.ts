@@ -55,6 +55,10 @@ const undecoded: ReadonlySet<string> = new Set<ThriftErrorCode>([
 /** Traffic of one overlay. */
 export class OverlayStatistics {
   readonly #series = new Map<string, StatisticsRing>();
+  /** The series of the latest datagram. Finding one by its name takes longer than counting. */
+  #latest:
+    | { kind: string; direction: string; ring: StatisticsRing | undefined }
+    | undefined;
 
   datagram(
     nowMs: number,
@@ -62,7 +66,11 @@ export class OverlayStatistics {
     kind: string,
     bytes: number,
   ): void {
-    this.#of(`${kind}-${direction}`)?.add(nowMs, 1, bytes);
+    if (this.#latest?.kind !== kind || this.#latest.direction !== direction) {
+      const ring = this.#of(`${kind}-${direction}`);
+      this.#latest = { kind, direction, ring };
+    }
+    this.#latest.ring?.add(nowMs, 1, bytes);
   }
 
   /** Counts refused datagrams if gossiperl has a series for the reason. */

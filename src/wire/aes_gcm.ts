@@ -4,7 +4,7 @@
  * @module
  */
 import { createCipheriv, createDecipheriv, hkdfSync } from "node:crypto";
-import { concat } from "./bytes.ts";
+import { transient } from "./transient.ts";
 
 export const NONCE_BYTES = 12;
 
@@ -43,7 +43,7 @@ export class Aes256Gcm {
     const ciphertext = cipher.update(plain);
     // Also frees the native cipher, which Deno would report as leaked.
     cipher.final();
-    return concat(ciphertext, cipher.getAuthTag());
+    return transient(ciphertext, cipher.getAuthTag());
   }
 
   /**
