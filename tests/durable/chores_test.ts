@@ -5,7 +5,7 @@ import { newBookkeeping } from "../../src/durable/format/record.ts";
 import { Dispatcher } from "../../src/durable/host/dispatcher.ts";
 import { forgetDeleted } from "../../src/durable/host/forgetter.ts";
 import { Indexer } from "../../src/durable/host/indexer.ts";
-import { SeededRandom, VirtualClock } from "../../src/sim/mod.ts";
+import { VirtualClock } from "../../src/sim/mod.ts";
 
 Deno.test("only rows that are still deleted, old and without an outbox are forgotten, and undated ones get a date", async () => {
   const deleted = (
@@ -103,7 +103,6 @@ Deno.test("a round that a new life of the database interrupts writes no ledger",
   };
   const dispatcher: Dispatcher = new Dispatcher({
     clock: new VirtualClock(),
-    random: new SeededRandom(1),
     store: store as never,
     lease: { id: "a.1", others: [], isSure: true },
     host: { isTaking: true } as never,
@@ -129,7 +128,6 @@ function dispatcherOf() {
   };
   const dispatcher = new Dispatcher({
     clock: new VirtualClock(),
-    random: new SeededRandom(1),
     store: store as never,
     lease: { id: "a.1", others: [], isSure: true },
     host: { isTaking: true } as never,

@@ -1,11 +1,10 @@
 /**
- * The rule: with `requeue`, a function holds no place while all its steps back off, and returns through its queue. A
- * retry within a run waits for the rate too, unless `requeue` is false.
+ * The rule: with `requeue`, a function holds no place while all its steps back off, and returns through its queue.
  *
  * @module
  */
 import assert from "node:assert/strict";
-import type { Node } from "rookery";
+import { fromHandlers, type Node } from "rookery";
 import type { WorkPolicy } from "rookery/durable";
 import { countFailing } from "../../src/durable/operate/census.ts";
 import { intercepted } from "../support/store_link.ts";
@@ -79,103 +78,39 @@ Deno.test("a queue whose functions work again gets no warning", async () => {
   assert.deepEqual([shop.ran, shop.reported("store_warning")], [["mail"], []]);
 });
 
-Deno.test("with requeue false, the retries of steps ignore the rate", async () => {
-  await using shop = failingShop();
-  const rate = { count: 1, perMs: 60_000 };
-  const policy = { attempts: 3, pauseMs: 1, rate, requeue: false };
-  await createAll(shop, await shop.open(policy), 1, 5_000);
-  assert.equal(shop.ran.join(), "pay,mail,mail,mail,refund");
-  assert.deepEqual(shop.reported("store_warning"), []);
+Deno.test("a rate without attempts needs no requeue, and only a step's own retries get a warning", async () => {
+  const rate = { count: 5, perMs: 1_000 };
+  for (const attempts of [1, 3]) {
+    await using shop: Shop = new Shop(({ step }) =>
+      step("mail", shop.work("mail"), { attempts })
+    );
+    shop.failing.add("mail");
+    const node = await shop.open({ rate });
+    const mailer = fromHandlers({ context: {}, work: { async mail() {} } });
+    node.host("mailer", mailer, { work: { mail: { rate, attempts: 1 } } });
+    await createAll(shop, node, 3, 10_000);
+    assert.equal(shop.ran.length, 3 * attempts);
+    assert.deepEqual(
+      shop.reported("store_warning").map((text) => /its rate/.test(text)),
+      attempts > 1 ? [true] : [],
+    );
+  }
 });
 
-for (let seed = 0; seed < 8; seed++) {
-  const [requeue, isParallel, isPerKey] = [1, 2, 4].map((bit) =>
-    !!(seed & bit)
-  );
-  const about = JSON.stringify({ requeue, isParallel, isPerKey });
-  Deno.test(`starts and retries on two replicas obey the rate together: ${about}`, async () => {
-    const times: number[][] = [[], []];
-    await using shop: Shop = new Shop(({ step, input }) =>
-      Promise.all([
-        step("call", ({ attempt }) => {
-          times[isPerKey ? Number(input) % 2 : 0]!.push(shop.sim.clock.nowMs());
-          assert.equal(attempt, 3);
-        }, { attempts: 3, pauseMs: 1 + seed * 90 }),
-        isParallel && step("slow", shop.work("slow", 6_000)),
-      ])
+Deno.test("a rate for a function whose policy retries steps needs a choice of requeue", async () => {
+  const rate = { count: 5, perMs: 1_000 };
+  for (const limit of [{ rate }, { perKey: { key: () => "a", rate } }]) {
+    await using shop = failingShop();
+    await assert.rejects(
+      shop.open({ ...slow, ...limit }),
+      /work\.ship\.requeue: .*retries of steps.*true.*false/,
     );
-    const rate = { count: 3, perMs: 1_000 };
-    const key = ({ input }: { input: unknown }) => Number(input) % 2;
-    const policy = {
-      ...isPerKey ? { perKey: { key, rate } } : { rate },
-      ...requeue && { requeue },
-    };
-    const nodes = [await shop.open(policy), await shop.open(policy)];
-    for (let at = 0; at < 10; at++) {
-      await shop.sim.settle(
-        nodes[at % 3 % 2]!.actor("ship", `${at}`).create(at),
-      );
-    }
-    await shop.sim.advanceAsync(isPerKey ? 14_000 : 18_000);
-    assert.equal(times.flat().length, 30);
-    for (const all of times) {
-      const early = all.slice(3).filter((atMs, at) => atMs - all[at]! < 1_000);
-      assert.deepEqual(early, []);
-    }
-    assert.deepEqual(shop.reported("store_warning"), []);
-  });
-}
-
-for (const isPerKey of [false, true]) {
-  const whose = isPerKey ? "each key" : "the queue";
-  Deno.test(`endless retries and new work share the rate of ${whose}`, async () => {
-    await using shop: Shop = new Shop(({ step, input }) =>
-      step("call", shop.work(String(input)))
-    );
-    shop.failing.add("a fails");
-    const rate = { count: 1, perMs: 1_000 };
-    const key = ({ input }: { input: unknown }) => String(input)[0]!;
-    const node = await shop.open({
-      attempts: Infinity,
-      pauseMs: 1,
-      pauseMsMax: 1,
-      ...isPerKey ? { perKey: { key, rate } } : { rate },
-    });
-    const create = async (input: string, count: number) => {
-      for (const key of keysUpTo(count)) {
-        await shop.sim.settle(node.actor("ship", input + key).create(input));
-      }
-    };
-    await create("a fails", 3);
-    await shop.sim.advanceAsync(10_500);
-    shop.ran.length = 0;
-    await create("a", 40);
-    // The starts of another key fall between those of the first one.
-    if (isPerKey) await create("b", 40);
-    await shop.sim.advanceAsync(40_000);
-    for (const name of ["a", "a fails"]) {
-      const { length } = shop.ran.filter((each) => each === name);
-      assert(length >= 8, `${name} has run ${length} times`);
-    }
-  });
-}
-
-Deno.test("a retry that waits for the rate holds up no stop, and can be cancelled", async () => {
+  }
   await using shop = failingShop();
-  const rate = { count: 1, perMs: 60_000 };
-  const policy = { attempts: 2, pauseMs: 1, rate, concurrency: 1 };
-  const first = await shop.open(policy);
-  await shop.create(first, "ship", 1_000);
-  const order = await shop.create(first, "order", 1_000);
-  await shop.sim.settle(order.ask({ type: "cancel" }));
-  const startMs = shop.sim.clock.nowMs();
-  await shop.sim.settle(first.stop());
-  assert(shop.sim.clock.nowMs() - startMs < 1_000);
-  await shop.open(policy);
-  await shop.sim.advanceAsync(50_000);
-  assert.equal(shop.ran.join(), "pay,mail,pay,mail");
-  await shop.sim.advanceAsync(15_000);
-  assert.equal(shop.ran.join(), "pay,mail,pay,mail,mail,refund");
+  const node = await shop.open({ ...slow, rate, requeue: false });
+  await createAll(shop, node, 3, 5_000);
+  assert.equal(shop.ran.filter((name) => name === "pay").length, 3);
+  assert.deepEqual(shop.reported("store_warning"), []);
 });
 
 Deno.test("requeued attempts obey the rate, however short their backoff and however long their replay", async () => {

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { nextTickets } from "../../src/durable/host/next_tickets.ts";
 import { QueueLedger } from "../../src/durable/host/queue_ledger.ts";
 import { WorkQueue } from "../../src/durable/host/work_queue.ts";
-import { SeededRandom, VirtualClock } from "../../src/sim/mod.ts";
+import { VirtualClock } from "../../src/sim/mod.ts";
 
 /** A queue with a limit of 2, in which work waits for the keys in `keys`. */
 function setUp(keys = ["a"]) {
@@ -40,7 +40,6 @@ function setUp(keys = ["a"]) {
   };
   const queue = new WorkQueue("m/w", { concurrency: 2 }, {
     clock,
-    random: new SeededRandom(1),
     store: store as never,
     lease: { id: "a.1", others: [], isSure: true },
     host: {

@@ -118,8 +118,8 @@ export class QueueLedger {
     ) - this.#state.nowMs;
   }
 
-  /** How much more work may be granted for a key, or for all together. A retry within a run `hasPlace` already. */
-  room(key: string = ALL, hasPlace = false): number {
+  /** How much more work may be granted for a key, or for all together. */
+  room(key: string = ALL): number {
     const { concurrency = Infinity, rate } = this.#limitsOf(key);
     const { running } = this.#state;
     const granted = key === ALL
@@ -133,8 +133,8 @@ export class QueueLedger {
       : running.get(key) ?? 0;
     const starts =
       this.#starts.get(key)?.reduce((sum, [, count]) => sum + count, 0) ?? 0;
-    const places = hasPlace ? Infinity : concurrency - runs;
-    return Math.min(places, (rate?.count ?? Infinity) - starts) - granted;
+    return Math.min(concurrency - runs, (rate?.count ?? Infinity) - starts) -
+      granted;
   }
 
   /** Counts work that has started by now. */

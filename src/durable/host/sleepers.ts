@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { WorkPolicy } from "../../api/durable_work.ts";
 import type { QueueState } from "../../ports/queues.ts";
 import type { Run } from "../../statecharts/run.ts";
 import type { Lease } from "../cluster/lease.ts";
@@ -11,18 +12,24 @@ type Warn = (message: string) => void;
 
 export class Sleepers {
   readonly #queue: string;
+  readonly #policy: () => WorkPolicy;
   /** Undefined after the warning. */
   #warn: Warn | undefined;
   /** The functions in this process that have backed off. Some may be awake again. */
   readonly #runs = new Set<Run>();
 
-  constructor(queue: string, warn?: Warn) {
+  constructor(queue: string, policy: () => WorkPolicy, warn?: Warn) {
     this.#queue = queue;
+    this.#policy = policy;
     this.#warn = warn;
   }
 
   add(run: Run): void {
-    if (!this.#warn || this.#runs.has(run)) return;
+    const { requeue, rate, perKey } = this.#policy();
+    if (requeue === false || !this.#warn || this.#runs.has(run)) return;
+    if (rate ?? perKey?.rate) {
+      return this.#report("doesn't apply its rate to the retries of steps");
+    }
     this.#runs.add(run);
     run.ended.addEventListener("abort", () => this.#runs.delete(run));
   }
@@ -35,9 +42,14 @@ export class Sleepers {
     const others = lease.others.filter(({ limited }) =>
       limited?.includes(this.#queue)
     );
-    if (asleep === 0 || asleep < taken / (others.length + 1)) return;
+    if (asleep > 0 && asleep >= taken / (others.length + 1)) {
+      this.#report("is held up by functions that only wait to retry a step");
+    }
+  }
+
+  #report(problem: string): void {
     this.#warn?.(
-      `The queue of ${this.#queue} is held up by functions that only wait to retry a step. Set requeue: true in its policy, or requeue: false if that is intended`,
+      `The queue of ${this.#queue} ${problem}. Set requeue: true in its policy, or requeue: false if that is intended`,
     );
     this.#warn = undefined;
     this.#runs.clear();
