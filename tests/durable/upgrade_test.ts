@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { execFileSync } from "node:child_process";
+import { DatabaseSync } from "node:sqlite";
 import pg from "pg";
 import { startNode } from "rookery";
 import { assign, createMachine } from "xstate";
@@ -84,7 +85,33 @@ const till = createMachine({
 
 for (const kind of ["SQLite", "PostgreSQL"]) {
   Deno.test(
-    `${kind}: a running node of 0.13.0 prevents the migration, a stalled one is locked out, and all that it has acknowledged is kept`,
+    `${kind}: a lease that is being renewed prevents the migration`,
+    { ignore: kind === "PostgreSQL" && ignore },
+    async () => {
+      // Each read of this lease differs from the one before. A real node could be too slow for that on a busy machine.
+      const renewing = `DROP TABLE durable_lease;
+        CREATE VIEW durable_lease AS SELECT CAST('old' AS text) AS id, random() AS renewals`;
+      let store = `${folder}/in_use.db`;
+      if (kind === "SQLite") {
+        await Deno.copyFile(new URL(`${lockedOut}.sqlite`, stored), store);
+        using database = new DatabaseSync(store);
+        database.exec(renewing);
+      } else await sql(store = await releasedDatabase(lockedOut), renewing);
+      const inUse = /earlier version of Rookery .* Stop them all/;
+      await assert.rejects(
+        startNode({ topologies: {}, warnings: false, durable: { store } }),
+        inUse,
+      );
+      await assert.rejects(durable("migrate", "--store", store), inUse);
+      await assert.rejects(
+        durable("list", "--store", store),
+        /"rookery durable migrate"/,
+      );
+    },
+  );
+
+  Deno.test(
+    `${kind}: a migration locks out a stalled node of 0.13.0, and keeps all that it has acknowledged`,
     { ignore: kind === "PostgreSQL" && ignore || needsRelease(lockedOut) },
     async () => {
       const store = kind === "SQLite"
@@ -99,15 +126,17 @@ for (const kind of ["SQLite", "PostgreSQL"]) {
       const settings = { topologies: {}, warnings: false, drain_ms: 0 };
       const patient = { timeoutMs: patienceMs };
       const resumed = Promise.withResolvers<void>();
-      let stalls = false, stalled = 0;
-      const renewLease = oldTables.renewLease.bind(oldTables);
-      oldTables.renewLease = async (id, about) => {
-        if (stalls) {
-          stalled++;
-          await resumed.promise;
-        }
-        return await renewLease(id, about);
-      };
+      const leaseWrites: Promise<unknown>[] = [];
+      let isStalled = false;
+      for (const method of ["takeLease", "renewLease"] as const) {
+        const write = oldTables[method].bind(oldTables);
+        oldTables[method] = async (id: string, about: string) => {
+          if (isStalled) await resumed.promise;
+          const written = write(id, about);
+          leaseWrites.push(written);
+          return await written as never;
+        };
+      }
       await using old = await startOld({
         ...settings,
         durable: { store: oldTables },
@@ -129,17 +158,9 @@ for (const kind of ["SQLite", "PostgreSQL"]) {
       }));
       await eventually(() => assert.equal(paid.size, keys.length));
 
-      const inUse = /earlier version of Rookery .* Stop them all/;
-      await assert.rejects(
-        startNode({ ...settings, durable: { store } }),
-        inUse,
-      );
-      await assert.rejects(durable("migrate", "--store", store), inUse);
-      await old.actor("till", "later").ask({ type: "pay" }, patient);
-
-      stalls = true;
+      isStalled = true;
       try {
-        await eventually(() => assert(stalled > 0));
+        await Promise.allSettled(leaseWrites);
         await durable("migrate", "--store", store);
       } finally {
         resumed.resolve();
