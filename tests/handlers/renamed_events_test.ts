@@ -24,7 +24,8 @@ testKinds(
     for (const type of ["spend", "spendLater"]) {
       await assert.rejects(cluster.settle(actor.ask({ type, cents: 5 })), {
         name: "TypeError",
-        message: /would turn context\.wallet\.cents into NaN.*event lacks/,
+        message:
+          /would turn context\.wallet\.cents into NaN.*event lacks.*0 \/ 0/,
       });
     }
     assert.equal(await cents(), 100);
