@@ -3,7 +3,6 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import pg from "pg";
 import { openStore } from "../../src/durable/store/open_store.ts";
-import { eventually } from "../support/eventually.ts";
 import { needs, whereIs } from "../support/needs.ts";
 import { PostgresServer, sql } from "../support/postgres.ts";
 
@@ -25,7 +24,7 @@ async function connect(stack: AsyncDisposableStack, url: string) {
 
 /**
  * Migrates, and resolves to the tables that it was seen to hold while it waited for another one, or paused. `onPause` is called
- * during each pause. `pg_locks` shows one moment, so only the pause needs a second look.
+ * once in each pause. `pg_locks` shows one moment, so only the pause needs a second look.
  */
 async function migrateWatched(
   stack: AsyncDisposableStack,
@@ -38,7 +37,7 @@ async function migrateWatched(
       `SELECT pid, query_start::text AS start, wait_event = 'PgSleep' AS pauses FROM pg_stat_activity
       WHERE application_name = 'migration' AND query ~ 'advisory'`,
     )).rows[0];
-  let isOver = false;
+  let isOver = false, paused: string | undefined;
   const opened = openStore(`${url}?application_name=migration`).finally(() =>
     isOver = true
   );
@@ -57,7 +56,10 @@ async function migrateWatched(
       ) {
         for (const { granted, name } of rows) if (granted) held.add(name);
       }
-      if (pauses) await onPause();
+      if (pauses && before.start !== paused) {
+        paused = before.start;
+        await onPause();
+      }
       await new Promise((resolve) => setTimeout(resolve, 20));
     }
   };
@@ -85,6 +87,8 @@ for (
           new URL(`../compat/stored/${release}.pgdump`, import.meta.url),
         ),
       });
+      // The wait for a renewal would pass for a pause, and free a table before the migration has met its lock.
+      if (release !== "64a7c458") await sql(url, "DELETE FROM durable_lease");
       const users: pg.Client[] = [];
       for (const table of tables) {
         users.push(await connect(stack, url));
@@ -94,15 +98,6 @@ for (
       }
       const held = await migrateWatched(stack, url, async () => {
         await users.shift()?.query("COMMIT");
-        await eventually(async () =>
-          assert.deepEqual(
-            await sql(
-              url,
-              "SELECT FROM pg_stat_activity WHERE wait_event = 'PgSleep'",
-            ),
-            [],
-          )
-        );
       });
       assert.deepEqual([held, users.length], [[], 0]);
     },

@@ -94,8 +94,9 @@ for (const kind of ["SQLite", "PostgreSQL"]) {
       let store = `${folder}/in_use.db`;
       if (kind === "SQLite") {
         await Deno.copyFile(new URL(`${lockedOut}.sqlite`, stored), store);
-        using database = new DatabaseSync(store);
+        const database = new DatabaseSync(store);
         database.exec(renewing);
+        database.close();
       } else await sql(store = await releasedDatabase(lockedOut), renewing);
       const inUse = /earlier version of Rookery .* Stop them all/;
       await assert.rejects(
