@@ -97,6 +97,12 @@ testDatabases("stored/outcomes", async (t, source, before) => {
     }
   });
 
+  await t.step("a child's timely result beats a missed deadline", async () => {
+    const inquiry = node.actor("inquiry", "1");
+    const { value } = await inquiry.waitFor((s) => !s.matches("open"), patient);
+    assert.equal(value, "answered");
+  });
+
   await t.step("a full actor takes its sender's events in order", async () => {
     await node.actor("buyer", "1").ask({ type: "order", n: 5 }, patient);
     const counter = node.actor("counter", "1");

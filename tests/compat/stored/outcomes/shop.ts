@@ -1,6 +1,6 @@
 /**
  * The program whose actors are in the files of this folder: ids with digests, refusals, handlers, long backlogs, failed
- * workflows, the times of events, and converted contexts. It runs on 0.14.0 and later releases.
+ * workflows, the times of events and results, and converted contexts. It runs on 0.14.0 and later releases.
  *
  * Don't change its machines: that would test a migration of a machine instead of one of Rookery.
  *
@@ -14,7 +14,7 @@ import {
   postpone,
   startNode,
 } from "rookery";
-import { fromSteps, refTo, type RunStep } from "rookery/durable";
+import { fromDurable, fromSteps, refTo, type RunStep } from "rookery/durable";
 import { serve } from "rookery/serve";
 import { assign, createMachine, sendTo } from "xstate";
 import { minuteMs, worldAt } from "../bank.ts";
@@ -71,6 +71,23 @@ const trial = createMachine({
   },
 });
 
+const expert = createMachine({
+  initial: "asked",
+  states: { asked: { on: { answer: "done" } }, done: { type: "final" } },
+});
+
+const inquiry = createMachine({
+  initial: "open",
+  states: {
+    open: {
+      invoke: { id: "expert", src: "expert", onDone: "answered" },
+      after: { [10 * minuteMs]: "expired" },
+    },
+    answered: {},
+    expired: {},
+  },
+}, { actors: { expert: fromDurable("expert") } });
+
 type Order = { type: "order"; n: number };
 
 const counter = createMachine({
@@ -110,6 +127,8 @@ export type Shop = Node<{
   savedWallet: ByKey<typeof wallet>;
   report: ByKey<typeof report>;
   trial: ByKey<typeof trial>;
+  expert: ByKey<typeof expert>;
+  inquiry: ByKey<typeof inquiry>;
   counter: ByKey<typeof counter>;
   buyer: ByKey<typeof buyer>;
   guest: ByKey<ReturnType<typeof guestOf>>;
@@ -137,6 +156,12 @@ export function hostShop(node: Shop, given: Service): void {
 
 export function hostTrials(node: Shop): void {
   node.host("trial", trial);
+  node.host("inquiry", inquiry);
+  hostExperts(node);
+}
+
+export function hostExperts(node: Shop): void {
+  node.host("expert", expert);
 }
 
 export function serveShop(node: Shop) {

@@ -8,7 +8,13 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { connect } from "rookery/client";
 import { eventually } from "../../../support/eventually.ts";
 import { crashedAtMs, minuteMs } from "../bank.ts";
-import { hostShop, hostTrials, serveShop, startBare } from "./shop.ts";
+import {
+  hostExperts,
+  hostShop,
+  hostTrials,
+  serveShop,
+  startBare,
+} from "./shop.ts";
 
 const store = Deno.args[0]!, patient = { timeoutMs: 60 * minuteMs };
 /** The ids of steps, and the requests of the page. */
@@ -21,6 +27,15 @@ const before: Record<string, string> = {};
   for (const key of ["early", "late"]) {
     await node.actor("trial", key).ask({ type: "start" });
   }
+  await node.actor("inquiry", "1").create();
+  await eventually(async () => assert.equal(await node.count("expert"), 1));
+}
+// A child ends in time, while no host of its parent runs.
+{
+  await using node = await startBare(store, crashedAtMs - 26 * minuteMs);
+  hostExperts(node);
+  const { key } = (await node.list("expert")).actors[0]!;
+  await node.actor("expert", key).ask({ type: "answer" });
 }
 for (const [key, minutes] of [["early", 25], ["late", 15]] as const) {
   await using node = await startBare(store, crashedAtMs - minutes * minuteMs);
