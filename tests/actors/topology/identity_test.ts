@@ -145,7 +145,7 @@ Deno.test("identity: it waits 250 ms for its probe, bound or not", () => {
 
 Deno.test("identity: it crashes without a UDP port", async () => {
   const tree = startTree(identityMachine, { input });
-  await assert.rejects(tree.closed, /needs a `udp` port/);
+  await assert.rejects(tree.closed, /Provide the actor `udp`/);
 });
 
 function running() {

@@ -8,7 +8,9 @@
  *
  * @module
  */
-import type { Found } from "./recent_state.ts";
+import type { RecentAnswer } from "../../watch/recent.ts";
+
+type Found = RecentAnswer["events"][number];
 
 /** Fewer events are as quick to read as their fold. */
 const foldMin = 3;
