@@ -42,3 +42,16 @@ export function endStep(hasSucceeded: boolean, system?: object): void {
     else listener(hasSucceeded);
   }
 }
+
+/** How many actors are in the middle of their start, their stop, or the effects of a step. */
+export let busy = 0;
+
+/** Lets what `run` does count as part of a step. */
+export function asPartOfStep<Result>(run: () => Result): Result {
+  busy++;
+  try {
+    return run();
+  } finally {
+    busy--;
+  }
+}

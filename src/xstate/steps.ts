@@ -16,7 +16,7 @@
  * @module
  */
 import { type AnyState, derived, type Logic } from "./logic.ts";
-import { beginStep, endStep } from "./step_ends.ts";
+import { asPartOfStep, beginStep, busy, endStep } from "./step_ends.ts";
 import { hooks } from "./step_hooks.ts";
 import { stepping, watchMachine, watchValue } from "./stray_promises.ts";
 import {
@@ -103,22 +103,9 @@ function fail(this: Actor, error: unknown): void {
   this.constructor.prototype._error.call(this, error);
 }
 
-/** How many actors are in the middle of their start, or of the effects of a step. */
-let busy = 0;
-
 /** Whether an actor of the program takes a step or starts, somewhere on the stack. */
 export function isAnyStepping(): boolean {
   return busy > 0 || stepping.ref !== undefined;
-}
-
-/** Lets what `run` does count as part of a step. */
-export function asPartOfStep<Result>(run: () => Result): Result {
-  busy++;
-  try {
-    return run();
-  } finally {
-    busy--;
-  }
 }
 
 /** The first actions and invoked code run here, often within the step of another actor. */

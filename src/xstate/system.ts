@@ -13,6 +13,7 @@ import { reporters } from "./per_process.ts";
 import { Lifecycle, type LifecycleNotification } from "./lifecycle.ts";
 import type { AnyRef, AnyState, Logic } from "./logic.ts";
 import { isInCrash, isInStep, mute, noteCleared } from "./mailbox.ts";
+import { asPartOfStep } from "./step_ends.ts";
 import { indexTimers, type TimerSystem } from "./timer_index.ts";
 import { requirePrivateMembers } from "./private_members.ts";
 import { asHost } from "./host_context.ts";
@@ -296,7 +297,8 @@ function reapMuted(ref: AnyRef): void {
   if (ref.system === sharedSystemOf(ref)) return reap(ref);
   const unmute = mute(ref);
   try {
-    reap(ref);
+    // Otherwise a cleanup that sends would work off the local queue, whose events for this actor would then be ignored.
+    asPartOfStep(() => reap(ref));
   } finally {
     unmute();
   }

@@ -104,6 +104,24 @@ Deno.test("an ask from a cleanup isn't acknowledged by the actor that is being s
   await sim.settle(asked!);
 });
 
+Deno.test("an event from a cleanup waits for the restart, although the cleanup also sends to an idle actor", async () => {
+  await using world = await setUp();
+  const { sim, node, lines, log } = world;
+  let isFirst = true;
+  const src = fromCallback(() => () => {
+    if (!isFirst) return;
+    isFirst = false;
+    node.actor("job").send({ type: "go" });
+    node.actor("log").send(line("cleanup"));
+  });
+  node.spawn("log", log);
+  const go = { actions: () => lines.push("go") };
+  node.spawn("job", createMachine({ invoke: { src }, on: { go } }));
+  node.restart("actors/job");
+  await sim.advanceAsync(1_000);
+  assert.deepEqual(lines, ["cleanup", "go"]);
+});
+
 Deno.test("a broadcast reaches each member on the sender's node", async () => {
   await using world = await setUp();
   const { node, lines, log } = world;

@@ -302,6 +302,14 @@ async function play(seed: number): Promise<void> {
 }
 
 scenario("names, groups and the tree agree after random nested calls", play, {
-  known: [914, 3461045021, 664561470],
+  known: [
+    914,
+    3461045021,
+    664561470,
+    1437983719,
+    3300458833,
+    2706541900,
+    3077340286,
+  ],
   count: 1_000,
 });
