@@ -77,6 +77,31 @@ Deno.test("last words arrive before a supervisor or the node stops", async () =>
   assert.deepEqual(lines, ["supervisor", "node"]);
 });
 
+Deno.test("what last words cause has arrived before the next actor stops", async () => {
+  const { sim, node, lines, log } = await setUp();
+  node.host("log", log, { store: false });
+  const key = node.actor("log", "1"), sink = node.spawn("sink", log);
+  await sim.settle(key.ask(line("start")));
+  const writer = node.spawn(
+    "writer",
+    createMachine({
+      on: {
+        line: { actions: () => writer.send({ type: "flush" }) },
+        flush: { actions: () => sink.send(line("flushed")) },
+      },
+    }),
+  );
+  const saying = (to: { send(event: { type: string }): unknown }) => {
+    const src = fromCallback(() => () => void to.send(line("stopped")));
+    return createMachine({ invoke: { src } });
+  };
+  node.spawn("first", saying(key)).stop();
+  assert.deepEqual(lines, ["start", "stopped"]);
+  node.spawn("second", saying(writer));
+  await sim.settle(node.stop());
+  assert.deepEqual(lines, ["start", "stopped", "flushed"]);
+});
+
 Deno.test("a batch of 3,000 events for an idle actor needs no timer", async () => {
   await using world = await setUp();
   const { node, lines, log } = world, worker = node.spawn("log", log);
