@@ -136,7 +136,11 @@ export class Cluster implements AsyncDisposable {
     return {
       log,
       audit: log.of("audit")[0]!,
-      committed: new Set((await query("SELECT id FROM committed")).map(String)),
+      committed: new Set(
+        this.#options.database.store.startsWith("postgres:")
+          ? (await query("SELECT id FROM committed")).map(String)
+          : [],
+      ),
       killedAtMs: this.#killedAtMs,
       survivors,
     };

@@ -24,7 +24,8 @@ export async function newDatabase(
     using file = new DatabaseSync(store, { timeout: 30_000 });
     return Promise.resolve(file.prepare(text).all().map(Object.values));
   };
-  await query("CREATE TABLE committed (id text)");
+  // Only PostgreSQL takes events in a transaction, and a new SQLite store refuses a file with another table.
+  if (server) await query("CREATE TABLE committed (id text)");
   return { store, query };
 }
 

@@ -110,9 +110,7 @@ async function deploy(
 function check(history: History): void {
   const { log } = history, runs = runsOf(history, []);
   assert.deepEqual(log.of("failure"), []);
-  const raised = alarms.flatMap((type) => log.events(type))
-    // The bank keeps a table of its own in the store's file.
-    .filter(({ event }) => !JSON.stringify(event).includes("aren't Rookery's"));
+  const raised = alarms.flatMap((type) => log.events(type));
   assert.deepEqual(raised, []);
   // `send` gives up after 10 s, which a loaded machine can take.
   const dropped = log.events("message_dropped").filter(({ event }) =>
