@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { type NodeEvent, startNode } from "rookery";
 import { simulation } from "rookery/sim";
-import { createMachine, fromCallback, sendTo } from "xstate";
+import { assign, createMachine, fromCallback, sendTo } from "xstate";
 
 async function setUp() {
   const sim = simulation({ seed: 1 }),
@@ -145,6 +145,29 @@ Deno.test("an event from a cleanup waits for the restart, although the cleanup a
   node.restart("actors/job");
   await sim.advanceAsync(1_000);
   assert.deepEqual(lines, ["cleanup", "go"]);
+});
+
+Deno.test("an actor's ask to itself waits for the end of its step, although that step stops another actor", async () => {
+  await using world = await setUp();
+  const { sim, node, log } = world;
+  const other = node.spawn("log", log);
+  let asked: Promise<unknown> | undefined;
+  const askAndStop = () => {
+    asked = node.actor("job").ask({ type: "mark" });
+    other.stop();
+  };
+  node.spawn(
+    "job",
+    createMachine({
+      context: { isMarked: false },
+      on: {
+        go: { actions: askAndStop },
+        mark: { actions: assign({ isMarked: true }) },
+      },
+    }),
+  ).send({ type: "go" });
+  const { context } = Object(await sim.settle(asked!));
+  assert.deepEqual(context, { isMarked: true });
 });
 
 Deno.test("a broadcast reaches each member on the sender's node", async () => {
