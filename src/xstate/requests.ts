@@ -122,7 +122,10 @@ const { __defineGetter__: defineGetter } = Object.prototype as any;
 
 const unlisted = { get, enumerable: false, configurable: true };
 
-/** Gives `reply` back to the copy of an asked event that a machine passes on. Returns whether nobody has taken it yet. */
+/**
+ * Restores `reply` on a copy of a request's event that a machine forwards. Returns true if the event belongs to a request,
+ * and no actor owes that request an answer yet.
+ */
 export function passReply(given: any, logic?: object): boolean {
   // An input may be a proxy that has every method.
   if (!given || !Object.hasOwn(given, REQUEST)) return false;
