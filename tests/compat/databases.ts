@@ -12,12 +12,24 @@ import { isFullRun } from "../support/sim_scenario.ts";
 import { released } from "./checkout.ts";
 import { releases } from "./releases.ts";
 
-/** `source` is the path or URL of a copy. `before` has the effect ids of the work that the release started, by label. */
+/**
+ * `source` is the path or URL of a copy. `before` has the effect ids of the work that the release started, by label.
+ * `hasDigests` is true since 0.14.0, whose ids match only their own event. An older id matches any event, so the checks
+ * retry it with another one, which would show if it were processed.
+ */
 type Check = (
   t: Deno.TestContext,
   source: string,
   before: Readonly<Record<string, string>>,
+  hasDigests: boolean,
 ) => Promise<void>;
+
+/** The commits before 0.14.0 that have written databases. */
+const withoutDigests = [
+  "f6ccb7d9",
+  "67d04a00",
+  ...releases.slice(0, releases.indexOf("7d404f7f")),
+];
 
 /** The databases that an ordinary run also copies: the oldest, and one program of the latest release. */
 const alwaysCopied = ["stored/f6ccb7d9", `stored/work/${released}`];
@@ -36,8 +48,9 @@ export function testDatabases(folder: string, check: Check): void {
       : oldestAndLatest(names)
   ) {
     const isDump = name.endsWith(".pgdump");
-    const copies = isFullRun ||
-      alwaysCopied.includes(`${folder}/${name.split(".")[0]}`);
+    const commit = name.split(".")[0]!;
+    const hasDigests = !withoutDigests.includes(commit);
+    const copies = isFullRun || alwaysCopied.includes(`${folder}/${commit}`);
     for (const isCopied of copies ? [false, true] : [false]) {
       const title = `the actors in ${folder}/${name} continue${
         isCopied ? " after a copy" : ""
@@ -56,7 +69,7 @@ export function testDatabases(folder: string, check: Check): void {
           source = await copied(source, await newPlace(stack, !isDump));
         }
         const ids = await Deno.readTextFile(new URL(`${name}.json`, parent));
-        await check(t, source, JSON.parse(ids));
+        await check(t, source, JSON.parse(ids), hasDigests);
       });
     }
   }

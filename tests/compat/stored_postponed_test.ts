@@ -19,7 +19,7 @@ const visitors = {
   lobby: ["sent", "with id", "patient", "impatient", "sent later", "enqueued"],
 } as const;
 
-testDatabases("stored/postponed", async (t, source) => {
+testDatabases("stored/postponed", async (t, source, _, hasDigests) => {
   const events: NodeEvent[] = [];
   const start = (afterMs: number) =>
     startOffice(
@@ -61,19 +61,19 @@ testDatabases("stored/postponed", async (t, source) => {
     for (const type of ["desk", "savedDesk", "lobby"] as const) {
       await t.step(
         `${type}: waiting events are handled once, in order`,
-        () => checkVisitors(node, type),
+        () => checkVisitors(node, type, hasDigests),
       );
     }
     await t.step(
       "a parent that has kept the reply answers, and not its child's step",
-      () => checkUsher(node),
+      () => checkUsher(node, hasDigests),
     );
     await t.step("owed answers reach their retries", () => checkKitchen(node));
   }
 
   await t.step("kept ids outlast weeks and the latest 256", async () => {
     await using node = await start(20 * dayMs);
-    await checkTill(node);
+    await checkTill(node, hasDigests);
   });
 
   await t.step("the nodes report no failure", () => {
@@ -105,10 +105,12 @@ async function checkHotline(node: Office): Promise<void> {
 async function checkVisitors(
   node: Office,
   type: keyof typeof visitors,
+  hasDigests: boolean,
 ): Promise<void> {
   const actor = node.actor(type, "1");
+  const name = hasDigests ? "with id" : "retry";
   const retry = () =>
-    actor.ask({ type: "visit", name: "retry" }, { id: "visit", ...patient });
+    actor.ask({ type: "visit", name }, { id: "visit", ...patient });
   const early = retry();
   actor.send({ type: "visit", name: "new" });
   actor.send({ type: "open" });
@@ -120,14 +122,17 @@ async function checkVisitors(
   );
 }
 
-async function checkUsher(node: Office): Promise<void> {
+async function checkUsher(node: Office, hasDigests: boolean): Promise<void> {
   const usher = node.actor("usher", "1");
   await usher.ask({ type: "open" }, patient);
   await eventually(async () =>
     assert.equal((await usher.waiting()).postponed, undefined)
   );
   await usher.ask({ type: "greet" }, patient);
-  const retry = { type: "visit", name: "retry" } as const;
+  const retry = {
+    type: "visit",
+    name: hasDigests ? "guest" : "retry",
+  } as const;
   assert.equal(await usher.ask(retry, { id: "visit", ...patient }), "welcome");
 }
 
@@ -157,11 +162,14 @@ async function checkKitchen(node: Office): Promise<void> {
   );
 }
 
-async function checkTill(node: Office): Promise<void> {
+async function checkTill(node: Office, hasDigests: boolean): Promise<void> {
   const till = node.actor("till", "1");
   const pay = (id: string) => till.ask({ type: "pay" }, { id, ...patient });
-  const buy = (id: string) =>
-    till.ask({ type: "buy", receipt: "again" }, { id, ...patient });
+  const buy = (id: string, receipt: string) =>
+    till.ask({ type: "buy", receipt: hasDigests ? receipt : "again" }, {
+      id,
+      ...patient,
+    });
 
   // These displace the ordinary receipts, so that only `keepIdsMs` protects the stored ids.
   const roundCount = 8, roundSize = 50;
@@ -171,8 +179,11 @@ async function checkTill(node: Office): Promise<void> {
     );
   }
 
-  assert.equal(await buy("short reply"), "thanks");
-  await assert.rejects(buy("long reply"), /reply is no longer kept/);
+  assert.equal(await buy("short reply", "thanks"), "thanks");
+  await assert.rejects(
+    buy("long reply", "x".repeat(1_100)),
+    /reply is no longer kept/,
+  );
   const { context } = await pay("no reply");
   assert.equal(context.payments, 3 + roundCount * roundSize);
 }

@@ -13,7 +13,7 @@ import {
 
 const patient = { timeoutMs: 60_000 };
 
-testDatabases("stored/wakes", async (t, source) => {
+testDatabases("stored/wakes", async (t, source, _, hasDigests) => {
   for (const [at, type] of types.entries()) {
     const events: NodeEvent[] = [];
     await using node = await startPost(
@@ -45,13 +45,23 @@ testDatabases("stored/wakes", async (t, source) => {
     });
 
     await t.step(
-      `${type}: a stored id, which has no digest, matches any event`,
+      `${type}: a stored id matches its event, or any if it has no digest`,
       async () => {
         const retry = { id: "request", ...patient };
         for (const name of nearBoxes) {
           const box = node.actor(name, type);
-          await box.ask({ type: "put", letter: "twice" }, retry);
-          await box.ask({ type: "empty" }, retry);
+          await box.ask({ type: "put", letter: "once" }, retry);
+          for (
+            const event of [
+              { type: "put", letter: "twice" },
+              { type: "empty" },
+            ] as const
+          ) {
+            const asked = box.ask(event, retry);
+            await (hasDigests
+              ? assert.rejects(asked, { code: "reused" })
+              : asked);
+          }
           const { context } = await box.snapshot(patient);
           assert.deepEqual(context.letters, ["once"]);
         }

@@ -11,7 +11,7 @@ import {
   startMill,
 } from "./stored/work/mill.ts";
 
-testDatabases("stored/work", async (t, source, before) => {
+testDatabases("stored/work", async (t, source, before, hasDigests) => {
   const runs = new Runs();
   {
     const events: NodeEvent[] = [];
@@ -22,7 +22,7 @@ testDatabases("stored/work", async (t, source, before) => {
       (event) => events.push(event),
     );
     await checkLimits(t, node, runs, before);
-    await checkSilos(t, node, source);
+    await checkSilos(t, node, source, hasDigests);
     await checkInboxes(t, node, events);
     await t.step(
       "no work starts before its rate or its pause allows it",
@@ -111,6 +111,7 @@ async function checkSilos(
   t: Deno.TestContext,
   node: Mill,
   source: string,
+  hasDigests: boolean,
 ): Promise<void> {
   await t.step("fields find their actors", async () => {
     for (
@@ -132,8 +133,13 @@ async function checkSilos(
     async () => {
       await expectSacks(node, "silo", "north", [1]);
       for (const kilos of [1, 40]) {
-        const answer = await node.actor("silo", "south")
-          .ask({ type: "weigh", sack: new Sack(0) }, { id: `sack ${kilos}` });
+        const retry = (sack: Sack) =>
+          node.actor("silo", "south")
+            .ask({ type: "weigh", sack }, { id: `sack ${kilos}` });
+        if (hasDigests) {
+          await assert.rejects(retry(new Sack(0)), { code: "reused" });
+        }
+        const answer = await retry(new Sack(hasDigests ? kilos : 0));
         assert.deepEqual(answer, new Sack(kilos));
       }
     },
