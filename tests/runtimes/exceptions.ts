@@ -85,11 +85,6 @@ export const exceptions: readonly Exception[] = [
       "Node doesn't list such an interface, so the doctor has no hint about it",
   },
   {
-    place: "tests/interop/beam_terms_test.ts",
-    tests: /^the guide's code/,
-    because: "only Deno imports TypeScript from a data URL",
-  },
-  {
     place: "tests/interop/elixir_walk_test.ts",
     because: "the guide's steps use Deno's `--watch`",
   },
@@ -188,7 +183,7 @@ export const exceptions: readonly Exception[] = [
   },
   {
     place: "tests/inspector/page/crash_test.ts",
-    tests: /^a crash can be copied as a test/,
+    tests: /^a copied test type-checks/,
     because: "it starts Deno",
   },
   {

@@ -12,7 +12,7 @@ import { serve } from "rookery/serve";
 import { SeededRandom, simulation } from "rookery/sim";
 import { ledger, types } from "./ledger.ts";
 
-const isVerbose = Deno.env.has("TRIAL_VERBOSE");
+const isVerbose = Deno.env.get("TRIAL_VERBOSE") !== undefined;
 
 /** Returns what went wrong. */
 export async function runTrial(kind: string, seed: number): Promise<string[]> {
