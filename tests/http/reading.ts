@@ -28,10 +28,13 @@ export async function reading(
   const response = await world.done(world.send("GET", path, sent));
   assert.equal(response.status, 200);
   assert.equal(response.headers.get("content-type"), "text/event-stream");
-  const reader = response.body!.pipeThrough(new TextDecoderStream())
-    .getReader();
+  // A `TextDecoderStream` would read ahead, and further on Bun, so that a slow reader would be less slow.
+  const reader = response.body!.getReader(), decoder = new TextDecoder();
   let rest = "";
-  const text = async () => (await reader.read()).value;
+  const text = async () => {
+    const { value } = await reader.read();
+    return value && decoder.decode(value, { stream: true });
+  };
   return {
     text,
     async events(count) {
