@@ -25,6 +25,7 @@ async function continueActors(
   t: Deno.TestContext,
   source: string,
   before: Readonly<Record<string, string>>,
+  hasDigests: boolean,
 ): Promise<void> {
   const ran: Runs = {};
   function work(label: string, effectId: string): Promise<string> {
@@ -32,7 +33,11 @@ async function continueActors(
     return Promise.resolve(`receipt for ${label}`);
   }
 
-  await t.step("lists and histories are complete", () => checkLists(source));
+  // The release that added digests also stopped keeping payloads in histories.
+  await t.step(
+    "lists and histories are complete",
+    () => checkLists(source, !hasDigests),
+  );
   {
     const dateMs = crashedAtMs + 60 * minuteMs;
     await using node = await startBank(source, dateMs, work);
@@ -52,7 +57,7 @@ async function continueActors(
 /** The effect id of each run of some work, by its label. */
 type Runs = Record<string, string[]>;
 
-async function checkLists(source: string): Promise<void> {
+async function checkLists(source: string, hasPayloads: boolean): Promise<void> {
   await using store = storeAt(source);
   await store.open();
   const orders = await store.list({ type: "order", limit: 100 });
@@ -75,11 +80,15 @@ async function checkLists(source: string): Promise<void> {
   const done = await store.done("order", crashedAtMs + dayMs, 100);
   assert.deepEqual(done.map(({ id }) => id), ["order/done"]);
   const steps = await store.history("account/saver", { limit: 3 });
-  assert.deepEqual(steps.map(({ event }) => JSON.parse(event)), [
+  const events = [
     { type: "credit", cents: 1 },
     { type: "deposit", cents: 7 },
     { type: "deposit", cents: 5 },
-  ]);
+  ];
+  assert.deepEqual(
+    steps.map(({ event }) => JSON.parse(event)),
+    hasPayloads ? events : events.map(({ type }) => ({ type })),
+  );
 }
 
 async function checkWork(
