@@ -14,8 +14,8 @@ import { releases } from "./releases.ts";
 
 /**
  * `source` is the path or URL of a copy. `before` has the effect ids of the work that the release started, by label.
- * `hasDigests` is true since 0.14.0, whose ids match only their own event. An older id matches any event, so the checks
- * retry it with another one, which would show if it were processed.
+ * `hasDigests` is true for databases of 0.14.0 and later, where an id matches only its own event. An older id matches any
+ * event, so the checks retry with a different event, whose effect would reveal that the retry was processed.
  */
 type Check = (
   t: Deno.TestContext,

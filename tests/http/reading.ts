@@ -28,7 +28,7 @@ export async function reading(
   const response = await world.done(world.send("GET", path, sent));
   assert.equal(response.status, 200);
   assert.equal(response.headers.get("content-type"), "text/event-stream");
-  // A `TextDecoderStream` would read ahead, and further on Bun, so that a slow reader would be less slow.
+  // A `TextDecoderStream` reads ahead, by a number of chunks that differs between runtimes. That would change what slow readers miss.
   const reader = response.body!.getReader(), decoder = new TextDecoder();
   let rest = "";
   const text = async () => {
