@@ -1,7 +1,10 @@
 import assert from "node:assert/strict";
 import { createMachine, emit, fromTransition, toPromise } from "xstate";
-import { type Node, startNode } from "rookery";
+import { fromHandlers, type Node, startNode } from "rookery";
 import { simulation } from "rookery/sim";
+import { decodeValue } from "../../src/wire/values/decode.ts";
+import { Cluster } from "../postpone/cluster.ts";
+import { scenario } from "../support/sim_scenario.ts";
 import { pair } from "../support/typed_pair.ts";
 
 interface Job {
@@ -26,6 +29,17 @@ function padded(): object {
   return Object.defineProperty({}, "padding", { value });
 }
 
+/** Whether reading the field says that it was freed. */
+function isFreed(object: unknown, key: string): boolean {
+  try {
+    Reflect.get(object as object, key);
+    return false;
+  } catch (error) {
+    assert.match(String(error), /^TypeError: Cannot read .* has freed/);
+    return true;
+  }
+}
+
 async function lone() {
   const sim = simulation({ seed: 1 });
   const node: Node = await sim.settle(
@@ -38,7 +52,7 @@ async function lone() {
     node,
     named,
     isWhole: async (name: string) =>
-      "file" in Object((await named(name)).context),
+      !isFreed((await named(name)).context, "file"),
     async run(name: string, input: Job = { file: padded() }) {
       const handle = node.spawn(name, job, { input });
       await sim.advanceAsync(500);
@@ -60,12 +74,13 @@ Deno.test("after ten minutes, large finished actors beyond the budget lose only 
   await sim.advanceAsync(20_000);
   for (const [name, expected] of [["a", 7], ["report", {}]] as const) {
     const { status, value, context, output } = await named(name);
-    assert.deepEqual([status, value, context, output], [
+    assert.deepEqual([status, value, { ...context as object }, output], [
       "done",
       "clean",
       {},
       expected,
     ]);
+    assert(isFreed(context, "file"));
   }
   await sim.advanceAsync(86_400_000);
   for (const name of ["small", "b", "c"]) assert(await isWhole(name), name);
@@ -84,9 +99,12 @@ for (const ageMs of [0, 86_400_000]) {
     const latest = await run("latest", { result: [padded()] });
     await sim.advanceAsync(ageMs);
     assert.deepEqual((await named("report")).output, result);
-    for (const handle of [report, list, latest]) handle.stop();
+    for (const handle of [report, list, latest, report]) handle.stop();
     const { context, output } = await named("report");
-    assert.deepEqual([context, output], [{ file: "a.csv" }, small]);
+    assert.deepEqual([context, output].map((it) => ({ ...it as object })), [{
+      file: "a.csv",
+    }, small]);
+    assert(isFreed(context, "result") && isFreed(output, "table"));
     assert.equal((await named("list")).output, undefined);
     assert.deepEqual((await named("latest")).output, [{}]);
   });
@@ -203,3 +221,99 @@ Deno.test("only a read by name that lacks freed fields warns, once for each acto
   assert.equal(warnings.length, 1);
   assert.match(warnings[0]!, /^freed_fields: .* scan .*Keep the handle/);
 });
+
+Deno.test("the error of a freed field names it and its actor, also in JSON and after it was stored", async () => {
+  await using world = await lone();
+  const handle = await world.run("scan");
+  for (const name of "ab") await world.run(name);
+  handle.stop();
+  const snapshot = await world.named("scan");
+  const message = /^Cannot read context.file: .* actor scan .*Keep the handle/;
+  assert.throws(() => Object(snapshot.context).file, { message });
+  assert.throws(() => JSON.stringify(snapshot), { message });
+  const stored = decodeValue(
+    '{"$":"object","is":[["$","rookery.class"],["name","rookery.lost"],["value",{"n":1,"rookery.lost":["output",["rows"],"it has freed it"]}]]}',
+  );
+  assert(Object(stored).n === 1 && isFreed(stored, "rows"));
+});
+
+Deno.test("a durable actor can store a snapshot with a freed field, and use its other fields", async () => {
+  await using cluster = new Cluster("durable");
+  const machine = fromHandlers({
+    context: { seen: undefined as unknown },
+    work: {
+      async read({ context, step }) {
+        const scan = host.actor({ name: "scan", node: host.name });
+        context.seen = (await step("read", () => scan.snapshot())).context;
+      },
+    },
+  });
+  const { host, actor } = await cluster.run(machine);
+  const [scan] = ["scan", "a", "b"].map((name) =>
+    host.spawn(name, job, { input: { file: padded(), result: "ann" } })
+  );
+  await cluster.advance(500);
+  scan!.stop();
+  await cluster.settle(actor.ask({ type: "read" }));
+  cluster.kill(host);
+  await cluster.startHost(machine);
+  const { seen } = Object(
+    Object(await cluster.settle(actor.snapshot())).context,
+  );
+  assert.equal(seen.result, "ann");
+  assert(isFreed(seen, "file"));
+});
+
+scenario(
+  "each field of a record with few fields that is read by name, on any node, is the actor's own or throws",
+  async (seed) => {
+    await using world = await pair(seed);
+    const { a, b, pass, settle, cluster: { sim } } = world;
+    const random = sim.host("10.0.9.9").random;
+    const pick = <Item>(items: readonly Item[]) =>
+      items[Math.floor(random.next() * items.length)]!;
+    const long = "x".repeat(70_000), half = "h".repeat(40_000);
+    const field = () =>
+      pick([0, null, undefined, "a", [1], half, long, [long], { long }]);
+    const value = () =>
+      pick([
+        () => ({ a: field(), b: field(), c: field() }),
+        () => ({
+          a: field(),
+          get b() {
+            return 1;
+          },
+        }),
+      ])();
+    const inputs = Array.from(
+      { length: 6 },
+      () => ({ file: field(), result: value() }),
+    );
+    const handles = inputs.map((input, n) => a.spawn(`${n}`, job, { input }));
+    for (const name of "abc") a.spawn(name, job, { input: { file: padded() } });
+    const check = (seen: unknown, own: object): void => {
+      const keys = Object.keys(own).filter((key) => !isFreed(seen, key));
+      for (const key of keys) {
+        assert.deepEqual(Object(seen)[key], Object(own)[key]);
+      }
+      if (keys.length === Object.keys(own).length) return;
+      assert(JSON.stringify(own).length > 65_000);
+      assert.throws(() => JSON.stringify(seen), /has freed/);
+    };
+    await pass(500);
+    for (let round = 0; round < 3; round++) {
+      if (pick([true, false])) pick(handles).stop();
+      else await pass(pick([1_000, 601_000]));
+      for (const [n, input] of inputs.entries()) {
+        const { ref } = pick([a, b]).actor({ name: `${n}`, node: a.name });
+        const last = new Promise((resolve, error) =>
+          ref.subscribe({ complete: () => resolve(ref.getSnapshot()), error })
+        );
+        const { context, output } = Object(await settle(last));
+        check(context, input);
+        check(output, input.result);
+      }
+    }
+  },
+  { count: 12 },
+);

@@ -1,13 +1,16 @@
 /**
  * What arrives of an unregistered instance whose class has getters. Its public fields are there, and each getter throws,
- * since `undefined` would pass for a value.
+ * since `undefined` would pass for a value. The same stands for an object whose large fields a node has freed.
  *
  * @module
  */
 import { registerClass } from "./classes.ts";
 
-/** The path of the instance in the value that has lost it, and the names of its getters. */
-type Lost = readonly [path: string, names: readonly string[]];
+/** The path of the instance in the value that has lost it, and the names of its getters. With `why`, they were data. */
+type Lost = readonly [path: string, names: readonly string[], why?: string];
+
+const NO_GETTERS =
+  "it is a getter of a class that can't be sent. Use a plain object, or registerClass()";
 
 const LOST = "rookery.lost";
 
@@ -16,13 +19,11 @@ export class Incomplete {
   readonly #lost: Lost;
 
   constructor(fields: object, lost: Lost) {
-    const [path, names] = this.#lost = lost;
+    const [path, names, why = NO_GETTERS] = this.#lost = lost;
     Object.defineProperties(this, Object.getOwnPropertyDescriptors(fields));
     for (const name of names) {
       const get = (): never => {
-        throw new TypeError(
-          `Cannot read ${path}.${name}: it is a getter of a class that can't be sent. Use a plain object, or registerClass()`,
-        );
+        throw new TypeError(`Cannot read ${path}.${name}: ${why}`);
       };
       Object.defineProperty(this, name, { get });
     }
@@ -37,8 +38,10 @@ export class Incomplete {
     });
   }
 
-  /** Erlang callers get this. */
+  /** Erlang callers get this. JSON never has a class's getters, but must not lack data. */
   toJSON(): object {
+    const [, names, why] = this.#lost;
+    if (why) Reflect.get(this, names[0]!);
     return { ...this };
   }
 }
