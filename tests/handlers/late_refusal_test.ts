@@ -1,4 +1,4 @@
-/** A refusal before any step says that nothing has happened. That isn't so if an earlier run has begun a step. */
+/** A refusal before a step says that the step hasn't happened. That isn't so if an earlier run has begun it. */
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
 import { fromHandlers } from "rookery";
@@ -72,3 +72,89 @@ Deno.test("a later run of work may refuse after its step, or if no run has begun
   await assert.rejects(cluster.settle(asked), { reason: "closed" });
   await assert.rejects(cluster.settle(actor.ask(pay)), { reason: "declined" });
 });
+
+const fail = () => Promise.reject(new Error("504"));
+
+/** Each is run once with `isLater` false, and is then interrupted. A text is the step that its rerun leaves out. */
+const reruns: Record<
+  string,
+  [string | false, (it: any, isLater: boolean) => unknown]
+> = {
+  "before a step that has failed": [
+    "charge",
+    async ({ step, refuse }, isLater) => {
+      await step("look", () => 1);
+      return isLater ? refuse("no") : await step("charge", fail);
+    },
+  ],
+  "before a step that has succeeded": [
+    "charge",
+    async ({ step, refuse }, isLater) => {
+      await step("look", () => 1);
+      if (isLater) return refuse("no");
+      await step("charge", () => 1);
+      await step("mail", fail);
+    },
+  ],
+  "before a step whose process was killed": [
+    "charge",
+    async ({ step, refuse }, isLater) => {
+      await step("look", () => 1);
+      if (isLater) return refuse("no");
+      await step("charge", () => new Promise(() => {}));
+    },
+  ],
+  "after a refund": [false, async ({ step, refuse }, isLater) => {
+    await step("charge", () => 1);
+    await step("ship", fail).catch(() =>
+      step("refund", () => isLater || fail())
+    );
+    return refuse("no");
+  }],
+  "after parallel steps": [false, async ({ step, refuse }, isLater) => {
+    await Promise.all([
+      step("hold", () => 1).then(() => step("pack", () => 1)),
+      step("charge", () => isLater || fail()),
+    ]);
+    return refuse("no");
+  }],
+  "without the step that has logged an earlier failure": [
+    false,
+    async ({ step, refuse }, isLater) => {
+      await step("charge", () => isLater || fail()).catch((error: unknown) => {
+        step("log", () => 1, { optional: true });
+        throw error;
+      });
+      return refuse("no");
+    },
+  ],
+};
+
+for (const [where, [skipped, work]] of Object.entries(reruns)) {
+  Deno.test(`a later run of work that refuses ${where} ${skipped ? "is" : "isn't"} parked`, async () => {
+    await using cluster = new Cluster("durable");
+    let isLater = false;
+    const machine = fromHandlers({
+      context: {},
+      work: { pay: async (it) => await work(it, isLater) },
+    });
+    let { host, actor } = await cluster.run(machine);
+    const isKilled = where.endsWith("killed");
+    let asked = actor.ask(pay, once);
+    await cluster.advance(isKilled ? 3_000 : 500);
+    isLater = true;
+    if (isKilled) {
+      cluster.kill(host);
+      host = await cluster.startHost(machine);
+    }
+    if (skipped) {
+      await assert.rejects(cluster.settle(asked), {
+        code: "parked",
+        message: new RegExp(`refuses before the step "${skipped}"`),
+      });
+      await cluster.settle<unknown>((host.actor(name, "1") as any).retry());
+      asked = actor.ask(pay, once);
+    }
+    await assert.rejects(cluster.settle(asked), { reason: "no" });
+  });
+}
