@@ -2,6 +2,7 @@
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
 import { fromHandlers } from "rookery";
+import { createMachine, raise, sendTo } from "xstate";
 import { Cluster, kinds, testKinds } from "../postpone/cluster.ts";
 import { alone, keptIn } from "./cases.ts";
 
@@ -60,5 +61,62 @@ for (const isBusy of [false, true]) {
     await alone(cluster, seat("lapse", 1));
     await cluster.advance(40_000);
     assert.equal(await keptIn(cluster.store), 1);
+  });
+}
+
+const later = { delay: 30_000 };
+
+const seatOf = (expire: string, on = {}) =>
+  createMachine({
+    on,
+    initial: "free",
+    states: {
+      free: { on: { hold: "held" } },
+      held: {
+        entry: raise({ type: expire }, later),
+        on: { [expire]: "free", buy: "sold" },
+      },
+      sold: {},
+    },
+  });
+
+const parentOf = (child: object, hold: object) =>
+  createMachine({ invoke: { id: "child", src: "child" }, on: { hold } }, {
+    actors: { child: createMachine(child) },
+  });
+
+const timers = {
+  "was renamed": [1, seatOf("expire"), seatOf("lapse")],
+  "is dropped on purpose": [
+    0,
+    seatOf("expire"),
+    seatOf("lapse", { expire: {} }),
+  ],
+  "a wildcard covers": [
+    0,
+    seatOf("seat.expire"),
+    seatOf("lapse", { "seat.*": {} }),
+  ],
+  "only another state handles": [0, seatOf("expire"), undefined, "buy"],
+  "a child ignores": [
+    0,
+    parentOf({}, { actions: sendTo("child", { type: "poke" }, later) }),
+  ],
+  "a child has raised": [
+    0,
+    parentOf({ entry: raise({ type: "poke" }, later) }, { actions() {} }),
+  ],
+} as const;
+
+for (const [how, [count, before, after, then]] of Object.entries<any>(timers)) {
+  Deno.test(`a durable statechart ${count ? "keeps" : "doesn't keep"} a delayed event that ${how}`, async () => {
+    await using cluster = new Cluster("durable");
+    const { node, actor } = await alone(cluster, before);
+    await cluster.settle(actor.ask({ type: "hold" }));
+    if (then) await cluster.settle(actor.ask({ type: then }));
+    await cluster.stop(node);
+    await alone(cluster, after ?? before);
+    await cluster.advance(40_000);
+    assert.equal(await keptIn(cluster.store), count);
   });
 }
