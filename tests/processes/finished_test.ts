@@ -231,6 +231,8 @@ Deno.test("the error of a freed field names it and its actor, also in JSON and a
   const message = /^Cannot read context.file: .* actor scan .*Keep the handle/;
   assert.throws(() => Object(snapshot.context).file, { message });
   assert.throws(() => JSON.stringify(snapshot), { message });
+  const proxy = new Proxy(Object(snapshot.context), {});
+  assert.throws(() => JSON.stringify(proxy), { message });
   const stored = decodeValue(
     '{"$":"object","is":[["$","rookery.class"],["name","rookery.lost"],["value",{"n":1,"rookery.lost":["output",["rows"],"it has freed it"]}]]}',
   );

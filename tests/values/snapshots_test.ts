@@ -51,6 +51,8 @@ testKinds(
           /Cannot read context\.lines\[0\]\.total\.cents: .*registerClass/,
         );
         assert.equal(JSON.stringify(each), '{"currency":"EUR"}');
+        // Vue wraps state in proxies.
+        assert.equal(JSON.stringify(new Proxy(each, {})), '{"currency":"EUR"}');
         assert.deepEqual(structuredClone(each), { currency: "EUR" });
       }
     }

@@ -26,6 +26,8 @@ export class Incomplete {
         throw new TypeError(`Cannot read ${path}.${name}: ${why}`);
       };
       Object.defineProperty(this, name, { get });
+      // JSON leaves out a class's getters anyway, but it must not leave out data in silence.
+      if (lost[2]) Reflect.defineProperty(this, "toJSON", { value: get });
     }
   }
 
@@ -38,10 +40,8 @@ export class Incomplete {
     });
   }
 
-  /** Erlang callers get this. JSON never has a class's getters, but must not lack data. */
+  /** Erlang callers get this, unless fields were freed. */
   toJSON(): object {
-    const [, names, why] = this.#lost;
-    if (why) Reflect.get(this, names[0]!);
     return { ...this };
   }
 }
