@@ -111,6 +111,22 @@ const reruns: Record<
     );
     return refuse("no");
   }],
+  "after a deployment has renamed a finished step": [
+    false,
+    async ({ step, refuse }, isLater) => {
+      await step(isLater ? "price" : "quote", () => 1);
+      await step("charge", () => isLater || fail());
+      return refuse("no");
+    },
+  ],
+  "without an optional step that only the first run needed": [
+    false,
+    async ({ step, refuse }, isLater) => {
+      if (!isLater) await step("notice", () => 1, { optional: true });
+      await step("charge", () => isLater || fail());
+      return refuse("no");
+    },
+  ],
   "after parallel steps": [false, async ({ step, refuse }, isLater) => {
     await Promise.all([
       step("hold", () => 1).then(() => step("pack", () => 1)),
@@ -150,7 +166,7 @@ for (const [where, [skipped, work]] of Object.entries(reruns)) {
     if (skipped) {
       await assert.rejects(cluster.settle(asked), {
         code: "parked",
-        message: new RegExp(`refuses before the step "${skipped}"`),
+        message: new RegExp(`refuses without calling the step "${skipped}"`),
       });
       await cluster.settle<unknown>((host.actor(name, "1") as any).retry());
       asked = actor.ask(pay, once);

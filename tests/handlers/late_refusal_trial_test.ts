@@ -1,6 +1,7 @@
 /**
  * Work is interrupted in a random step, and its next run refuses at a random place. The actor is parked if and only if
- * that place lies before a step that has begun. No step that has succeeded runs again.
+ * that place lies before a step that has begun. A deployment may have renamed or removed finished steps meanwhile.
+ * No step that has succeeded runs again.
  */
 import assert from "node:assert/strict";
 import { fromHandlers } from "rookery";
@@ -23,6 +24,11 @@ Deno.test(name, async () => {
     const brokenAt = below(stages.length), stage = stages[brokenAt]!;
     const broken = stage[below(stage.length)];
     const refusesAt = below(stages.length + 1), isKilled = below(2) === 0;
+    const later = stages.slice(0, refusesAt).map((names, at) =>
+      names.flatMap((it) =>
+        at < brokenAt ? [[it], [it], [`${it} renamed`], []][below(4)]! : it
+      )
+    );
     const succeeded: string[] = [];
     let isLater = false;
     const perform = (step: string) => {
@@ -33,7 +39,7 @@ Deno.test(name, async () => {
       context: {},
       work: {
         async pay({ step, refuse }) {
-          for (const names of isLater ? stages.slice(0, refusesAt) : stages) {
+          for (const names of isLater ? later : stages) {
             await Promise.all(names.map((it) => step(it, () => perform(it))));
           }
           return refuse("closed");
