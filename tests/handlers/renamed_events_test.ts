@@ -2,7 +2,7 @@
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
 import { fromHandlers } from "rookery";
-import { createMachine, raise, sendTo } from "xstate";
+import { createMachine, raise, sendParent, sendTo } from "xstate";
 import { Cluster, kinds, testKinds } from "../postpone/cluster.ts";
 import { alone, keptIn } from "./cases.ts";
 
@@ -101,6 +101,10 @@ const timers = {
   "a child ignores": [
     0,
     parentOf({}, { actions: sendTo("child", { type: "poke" }, later) }),
+  ],
+  "a child has sent": [
+    0,
+    parentOf({ entry: sendParent({ type: "poke" }, later) }, { actions() {} }),
   ],
   "a child has raised": [
     0,
