@@ -2,7 +2,7 @@
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
 import { fromHandlers } from "rookery";
-import { createMachine, raise, sendParent, sendTo } from "xstate";
+import { assign, createMachine, raise, sendParent, sendTo } from "xstate";
 import { Cluster, kinds, testKinds } from "../postpone/cluster.ts";
 import { alone, keptIn } from "./cases.ts";
 
@@ -124,3 +124,23 @@ for (const [how, [count, before, after, then]] of Object.entries<any>(timers)) {
     assert.equal(await keptIn(cluster.store), count);
   });
 }
+
+Deno.test("a delayed event that another state handles isn't kept behind a refused event", async () => {
+  await using cluster = new Cluster("durable");
+  const machine = createMachine({
+    initial: "new",
+    states: {
+      new: { on: { begin: "open" } },
+      open: {
+        entry: raise({ type: "remind" }, later),
+        on: { pay: { target: "paid", actions: assign(() => assert.fail()) } },
+      },
+      paid: { on: { remind: "open" } },
+    },
+  });
+  const { actor } = await alone(cluster, machine);
+  await cluster.settle(actor.ask({ type: "begin" }));
+  await cluster.settle(Object(actor).enqueue({ type: "pay" }));
+  await cluster.advance(40_000);
+  assert.equal(await keptIn(cluster.store), 1);
+});
