@@ -174,3 +174,23 @@ for (const [where, [skipped, work]] of Object.entries(reruns)) {
     await assert.rejects(cluster.settle(asked), { reason: "no" });
   });
 }
+
+Deno.test("work succeeds after a deployment has removed its failing step", async () => {
+  await using cluster = new Cluster("durable");
+  let isDeployed = false;
+  const machine = fromHandlers({
+    context: {},
+    work: {
+      async pay({ step }) {
+        await step("charge", () => 1);
+        if (!isDeployed) await step("mail", fail);
+        return "paid";
+      },
+    },
+  });
+  const { actor } = await cluster.run(machine);
+  const asked = actor.ask(pay, once);
+  await cluster.advance(500);
+  isDeployed = true;
+  assert.equal(await cluster.settle(asked), "paid");
+});
