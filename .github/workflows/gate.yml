@@ -15,7 +15,7 @@ jobs:
     timeout-minutes: 120
     # .ci/run needs Debian, root and npx. The tests create network namespaces and mounts.
     container:
-      image: node:22-bookworm
+      image: node:26-bookworm
       options: --privileged --init
     steps:
       - uses: actions/checkout@v5

@@ -35,7 +35,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with:
-          node-version: 24
+          node-version: 26
       - run: npx -y deno@2.9.6 publish
 
   npm:
@@ -49,7 +49,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with:
-          node-version: 24
+          node-version: 26
       # Staging needs npm 11.15 or later, and the runner's Node may have an earlier one.
       - run: npm install --global npm@^11.15.0
       - run: npx -y deno@2.9.6 task npm

@@ -23,5 +23,5 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-node@v5
         with:
-          node-version: 22
+          node-version: 26
       - run: npx -y deno@2.9.6 task test

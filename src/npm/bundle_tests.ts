@@ -69,7 +69,7 @@ await esbuild.build({
     js:
       'import { createRequire } from "node:module"; const require = createRequire(import.meta.url);',
   },
-  target: "node22",
+  target: "node26",
   // Tests compare the names of functions. Programs are bundled as in the package.
   keepNames: entryPoints.some((path) => path.endsWith("_test.ts")),
   sourcemap: "linked",

@@ -28,7 +28,7 @@ export const modules: readonly Module[] = Object.entries(config.exports)
 /** The oldest version whose internals Rookery can use. tests/npm runs tests with it. */
 export const xstateMin = "5.22.1";
 
-export const nodeMin = 22;
+export const nodeMin = 26;
 
 const peerDependencies = { xstate: `^${xstateMin}`, pg: "^8.11.0" };
 
@@ -50,7 +50,7 @@ export function manifestOf(folder: string): object {
     keywords: ["actor", "cluster", "erlang", "otp", "supervisor", "xstate"],
     license: config.license,
     type: "module",
-    engines: { node: `>=${nodeMin}.18` },
+    engines: { node: `>=${nodeMin}` },
     bin: { [name]: `${folder}rookery.js` },
     exports: Object.fromEntries(modules.map(({ path, file, source }) => [path, {
       types: `./${folder}types/${source.slice(2).replace(/\.ts$/, ".d.ts")}`,

@@ -47,7 +47,7 @@ const program = `
 Deno.test({
   name:
     "the guide's shutdown lets actions and cleanups finish, and ends a busy process, on Deno, Node and Bun",
-  ignore: needs("node22", "bun"),
+  ignore: needs("node26", "bun"),
 }, async () => {
   await using made = new AsyncDisposableStack();
   // The bundler looks for files in the project.
@@ -61,7 +61,7 @@ Deno.test({
   for (
     const [runtime, ...args] of [
       [Deno.execPath(), "run", "-A", "--no-check", `${folder}/main.ts`],
-      [whereIs("node22")!, "--no-warnings", bundled],
+      [whereIs("node26")!, "--no-warnings", bundled],
       [whereIs("bun")!, "--no-install", bundled],
     ]
   ) {

@@ -46,7 +46,7 @@ Deno.test(
   () => play(deno, permissions),
 );
 
-for (const runtime of ["node22", "bun"]) {
+for (const runtime of ["node26", "bun"]) {
   Deno.test(full(`all scenes on ${runtime}`, needs(runtime)), async () => {
     await using bundles = await bundle([`${program}.ts`]);
     await play(() => [runtime, `${bundles.folder}/${program}.js`], common);

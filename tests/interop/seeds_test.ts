@@ -46,12 +46,12 @@ interface Pod {
 Deno.test({
   name:
     "pods on Deno, Node and Bun are replaced under traffic, without a hole, a duplicate or a warning",
-  ignore: needs("ip", "dnsmasq", "node22", "bun"),
+  ignore: needs("ip", "dnsmasq", "node26", "bun"),
 }, async (t) => {
   await using bundles = await bundle([`${program}.ts`]);
   const commands = [
     [Deno.execPath(), "run", "--quiet", "--allow-net", `${program}.ts`],
-    [whereIs("node22")!, `${bundles.folder}/${program}.js`],
+    [whereIs("node26")!, `${bundles.folder}/${program}.js`],
     [whereIs("bun")!, `${bundles.folder}/${program}.js`],
   ];
   for (const family of someOf("pods", families)) {

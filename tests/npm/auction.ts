@@ -50,7 +50,7 @@ export function testAuction(
   ): void =>
     Deno.test({
       name: `auction: ${name}`,
-      ignore: needs("git", "npm", "node22", ...programs),
+      ignore: needs("git", "npm", "node26", ...programs),
     }, async () => await body(await (creating ??= create())));
 
   test("its tests and its type check pass", [], async (project) => {
@@ -113,7 +113,7 @@ async function deploy({ cwd }: Project): Promise<void> {
   await using made = new AsyncDisposableStack();
   const postgres = made.use(await PostgresServer.start());
   const host = made.use(await loneHost());
-  const node22 = whereIs("node22")!, ports = ["3001", "3002"];
+  const node26 = whereIs("node26")!, ports = ["3001", "3002"];
   const env = {
     DATABASE_URL: await postgres.newSchema(postgres.folder),
     BANK_URL: "http://127.0.0.1:4000",
@@ -127,7 +127,7 @@ async function deploy({ cwd }: Project): Promise<void> {
       `http://127.0.0.1:${port}/readyz`,
     ]);
   const start = async (PORT: string): Promise<RunningProcess> => {
-    const node = host.spawn([node22, "server/main.ts"], {
+    const node = host.spawn([node26, "server/main.ts"], {
       cwd,
       env: { ...env, PORT },
     });
@@ -139,7 +139,7 @@ async function deploy({ cwd }: Project): Promise<void> {
     node.kill("SIGTERM");
     assert.equal((await node.status).code, 0);
   };
-  const bank = host.spawn([node22, "--eval", bankProgram]);
+  const bank = host.spawn([node26, "--eval", bankProgram]);
   await bank.waitFor(/^listening$/);
   const nodes = await Promise.all(ports.map(start));
   await startBalancer(host, ports);

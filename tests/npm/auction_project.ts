@@ -13,7 +13,7 @@ import { patienceMs } from "../support/netns_process.ts";
 
 export interface Project {
   readonly cwd: string;
-  /** With it, `node` is Node 22. */
+  /** With it, `node` is Node 26. */
   readonly env: Record<string, string>;
 }
 
@@ -22,7 +22,7 @@ export async function createProject(
   parent: string,
   folder: string,
 ): Promise<Project> {
-  await Deno.symlink(await Deno.realPath(whereIs("node22")!), `${folder}/node`);
+  await Deno.symlink(await Deno.realPath(whereIs("node26")!), `${folder}/node`);
   const env = { PATH: `${folder}:${Deno.env.get("PATH")}`, NO_COLOR: "1" };
   const printed = await run(
     { cwd: folder, env },

@@ -35,14 +35,14 @@ const runners: Readonly<Record<string, Runner>> = {
       const { test } = Deno, fakeTimers = undefined;`,
   },
   "node:test": {
-    command: ["node22", "--test"],
+    command: ["node26", "--test"],
     prelude: `import { equal } from "node:assert/strict";
       import { mock, test } from "node:test";
       const fakeTimers = () => mock.timers.enable();`,
   },
   Vitest: {
     command: [
-      "node22",
+      "node26",
       "../node_modules/.bin/vitest",
       "run",
       `--testTimeout=${timeoutMs}`,
@@ -57,7 +57,7 @@ const runners: Readonly<Record<string, Runner>> = {
 
 /** @param installed Resolves to a project with the package and Vitest. */
 export function testExplore(installed: () => Promise<string>): void {
-  const ignore = needs("git", "npm", "node22", "bun");
+  const ignore = needs("git", "npm", "node26", "bun");
 
   Deno.test("explore works from the package", { ignore }, async (test) => {
     const cwd = await Deno.makeTempDir({ dir: await installed() });

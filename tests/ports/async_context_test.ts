@@ -15,7 +15,6 @@ Deno.test("a captured context is no open handle by the rule of Jest's --detectOp
   assert.deepEqual(open, []);
 });
 
-// On Node 22, `enterWith` writes to the resource in which it is called.
 Deno.test("enterWith within the start's context doesn't reach the next use of that context", () => {
   const tenant = new AsyncLocalStorage<string>(),
     withinStart = tenant.run("start", startContext);

@@ -70,10 +70,10 @@ async function play(command: readonly string[]): Promise<void> {
 Deno.test({
   name:
     "a client on real sockets gets gathered segments, flushes alone, and learns of a restart",
-  ignore: needs("ip", "tc", "node22"),
+  ignore: needs("ip", "tc", "node26"),
 }, async (test) => {
   await using built = await bundle([`${program}.ts`]);
-  for (const runtime of someOf("bridge", ["deno", "node22"])) {
+  for (const runtime of someOf("bridge", ["deno", "node26"])) {
     const run = runtime === "deno"
       ? [Deno.execPath(), "run", "-A", "--no-config", "--no-lock"]
       : [whereIs(runtime)!];

@@ -14,7 +14,7 @@ import { needs, whereIs } from "../support/needs.ts";
 import { type Segment, segment } from "../support/netns.ts";
 import { bundle } from "./bundle.ts";
 
-const ignore = needs("ip", "openssl", "node22", "node26", "bun");
+const ignore = needs("ip", "openssl", "node26", "bun");
 
 Deno.test({
   name:
@@ -22,7 +22,7 @@ Deno.test({
   ignore,
 }, async () => {
   await using lan = await segment(3);
-  await using cluster = await Cluster.start(lan, ["deno", "node22", "bun"]);
+  await using cluster = await Cluster.start(lan, ["deno", "node26", "bun"]);
   await cluster.isComplete();
   for (const killed of cluster.names) {
     const names = cluster.names.filter((name) => name !== killed);

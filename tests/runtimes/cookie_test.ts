@@ -13,13 +13,13 @@ import { needs, whereIs } from "../support/needs.ts";
 import { RunningProcess } from "../support/netns_process.ts";
 import { bundle } from "./bundle.ts";
 
-const runtimes = ["deno", "node22", "node26", "bun"] as const;
+const runtimes = ["deno", "node26", "bun"] as const;
 
 const cookie = "the cookie of this test", program = "cookie_node";
 
 Deno.test({
   name: "a cookie encrypts the connections between all runtimes",
-  ignore: needs("node22", "node26", "bun", "erl"),
+  ignore: needs("node26", "bun", "erl"),
 }, async (t) => {
   await using bundles = await bundle([`tests/runtimes/${program}.ts`]);
   await using stack = new AsyncDisposableStack();

@@ -15,7 +15,7 @@ let bundles: Promise<Bundles> | undefined;
 
 Deno.test.afterAll(async () => await (await bundles)?.[Symbol.asyncDispose]());
 
-for (const runtime of ["deno", "node22", "node26", "bun"]) {
+for (const runtime of ["deno", "node26", "bun"]) {
   Deno.test({
     name:
       `HTTP recovers on ${runtime} after its first load found no file descriptor`,

@@ -95,7 +95,7 @@ export const exceptions: readonly Exception[] = [
   },
   {
     place: "tests/interop/lan_trial_test.ts",
-    tests: /^all scenes on (node22|bun)/,
+    tests: /^all scenes on (node26|bun)/,
     because: "they start the other runtimes themselves",
   },
   {
@@ -161,8 +161,8 @@ export const exceptions: readonly Exception[] = [
   {
     place: "tests/wire/values/values_test.ts",
     tests: /^any value/,
-    because:
-      "invalid dates differ in Node 22's `deepEqual`, and some equal maps in Bun's",
+    only: "Bun",
+    because: "some equal maps differ in Bun's `deepEqual`",
   },
   {
     place: "tests/durable/",

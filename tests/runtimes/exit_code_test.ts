@@ -33,10 +33,10 @@ for (
 Deno.test({
   name:
     "a program that ignores its node's failure exits with 1 on Node and Bun",
-  ignore: needs("node22", "bun"),
+  ignore: needs("node26", "bun"),
 }, async () => {
   await using bundles = await bundle([`${program}.ts`]);
   const file = `${bundles.folder}/${program}.js`;
-  assert.equal(await codeOf(whereIs("node22")!, file), 1);
+  assert.equal(await codeOf(whereIs("node26")!, file), 1);
   assert.equal(await codeOf(whereIs("bun")!, "--no-install", file), 1);
 });

@@ -36,7 +36,7 @@ const denoScripts = [
 
 Deno.test({
   name: "events that are sent just before an exit arrive, or the script warns",
-  ignore: needs("node22", "bun"),
+  ignore: needs("node26", "bun"),
 }, async (t) => {
   await using bundles = await bundle([`tests/runtimes/${program}.ts`]);
   const epmdPort = `${freePort()}`;
@@ -51,7 +51,7 @@ Deno.test({
       [...commandOf("deno"), epmdPort, transport, transport],
     );
     await host.waitFor(/^ready$/);
-    for (const runtime of ["deno", "node22", "bun"]) {
+    for (const runtime of ["deno", "node26", "bun"]) {
       await t.step(`${runtime}, ${transport}`, async () => {
         const all = runtime === "deno" ? scripts.concat(denoScripts) : scripts;
         for (const [at, script] of all.entries()) {

@@ -41,7 +41,7 @@ const program = `
 Deno.test({
   name:
     "the guide's shutdown ends with a subscriber connected, and keeps each edit",
-  ignore: needs("node22"),
+  ignore: needs("node26"),
 }, async () => {
   await using made = new AsyncDisposableStack();
   // The bundler looks for files in the project.
@@ -54,7 +54,7 @@ Deno.test({
   for (const round of [0, 1, 2]) {
     const port = freePort(), url = `http://127.0.0.1:${port}`;
     const SIGNAL = round === 0 ? "SIGINT" : "SIGTERM";
-    await using server = new Deno.Command(whereIs("node22")!, {
+    await using server = new Deno.Command(whereIs("node26")!, {
       args: ["--no-warnings", `${bundles.folder}/${folder}/main.js`],
       env: { SIGNAL, PORT: `${port}`, STORE: `${bundles.folder}/rooms.db` },
     }).spawn();

@@ -111,7 +111,7 @@ const apiOn = (runtime: string) => `
 
 Deno.test({
   name: "the guide's lines give each server a socket",
-  ignore: needs("node22", "bun"),
+  ignore: needs("node26", "bun"),
 }, async (t) => {
   await using made = new AsyncDisposableStack();
   // The bundler looks for files in the project.
@@ -146,7 +146,7 @@ Deno.test({
           "--no-check",
           `${path}.ts`,
         ],
-        Node: [whereIs("node22")!, bundled],
+        Node: [whereIs("node26")!, bundled],
         Bun: [whereIs("bun")!, "--no-install", bundled],
       }[runtime];
       await using _ = new Deno.Command(program!, {

@@ -14,7 +14,7 @@ const program = "tests/runtimes/steps_program";
 Deno.test({
   name:
     "a function continues after a kill, fails for good, and unwinds after a deletion, on Deno, Node and Bun",
-  ignore: needs("postgres", "node22", "bun"),
+  ignore: needs("postgres", "node26", "bun"),
 }, async () => {
   await using server = await PostgresServer.start();
   await using bundles = await bundle([`${program}.ts`]);
@@ -22,7 +22,7 @@ Deno.test({
   for (
     const [runtime, ...args] of [
       [Deno.execPath(), "run", "-A", "--no-check", `${program}.ts`],
-      [whereIs("node22")!, bundled],
+      [whereIs("node26")!, bundled],
       [whereIs("bun")!, "--no-install", bundled],
     ]
   ) {

@@ -64,7 +64,7 @@ function ofEachShape(): readonly Row[] {
     good("intermediate in ca", leaf, middle.cert + root.cert),
     {
       ...good("only the intermediate in ca", leaf, middle.cert),
-      except: ["node22", "bun"],
+      except: ["node26", "bun"],
     },
     {
       ...good("renewed intermediate", chain(leaf, outdated, middle)),

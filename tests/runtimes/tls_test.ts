@@ -33,7 +33,7 @@ const forVariants = /^(direct|other host|other authority)/;
 Deno.test({
   name:
     "TLS clients send data only to servers that a trusted authority has signed",
-  ignore: needs("openssl", "faketime", "node22", "bun"),
+  ignore: needs("openssl", "faketime", "node26", "bun"),
 }, async (t) => {
   await using bundles = await bundle(["tests/runtimes/tls_clients.ts"]);
   using servers = new DisposableStack();
@@ -68,7 +68,7 @@ Deno.test({
       `--allow-read=${bundles.folder}`,
       source,
     ],
-    node22: [whereIs("node22")!, bundled],
+    node26: [whereIs("node26")!, bundled],
     bun: [whereIs("bun")!, "--no-install", bundled],
   };
   for (const [runtime, [program, ...args]] of Object.entries(commands)) {

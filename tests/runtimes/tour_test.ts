@@ -3,7 +3,7 @@ import { needs, whereIs } from "../support/needs.ts";
 import { bundle } from "./bundle.ts";
 
 const program = "tests/tour/run_program.ts";
-const runtimes = ["node22", "node26", "bun"];
+const runtimes = ["node26", "bun"];
 
 Deno.test({
   name: "the same seed gives the same events in Deno, Node and Bun",

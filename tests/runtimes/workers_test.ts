@@ -6,14 +6,14 @@ import { bundle } from "./bundle.ts";
 Deno.test({
   name:
     "workers of node:cluster meet as nodes, in overlays and as clients, and still share fixed ports",
-  ignore: needs("node22", "ip"),
+  ignore: needs("node26", "ip"),
 }, async () => {
   const program = "tests/runtimes/workers_program";
   await using bundles = await bundle([`${program}.ts`]);
   for (const ports of ["own", "fixed"]) {
     await using host = await loneHost();
     const primary = host.spawn([
-      whereIs("node22")!,
+      whereIs("node26")!,
       `${bundles.folder}/${program}.js`,
       ports,
     ]);

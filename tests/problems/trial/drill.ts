@@ -22,7 +22,7 @@ import { A, B, C, Scene } from "../scene.ts";
 const givenSeed = Deno.env.get("ROOKERY_SEED");
 export const seed: number = sceneSeed;
 
-/** A line of these tests in a stack. In the bundles for Node 22 and Bun, their code can be in any file. */
+/** A line of these tests in a stack. In the bundles for Node and Bun, their code can be in any file. */
 const ownPlace = /tests\/problems\/.*\.ts:\d|rookery-bundles-.*\.js:\d/;
 
 /** A scene takes a second, so an ordinary run plays a quarter of them. The gate picks others for each version. */

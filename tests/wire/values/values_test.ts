@@ -50,7 +50,6 @@ Deno.test("values that JSON would lose or change survive", () => {
   };
   assert.deepEqual(sent(value), value);
   assert.deepEqual(sent(undefined), undefined);
-  // To Node 22's `deepEqual`, two invalid dates differ.
   assert.equal(`${sent(new Date(NaN))}`, "Invalid Date");
 });
 
