@@ -8,7 +8,6 @@ import { DistributionError } from "../api/distribution.ts";
 import type { Node } from "../api/node.ts";
 import type { World } from "../ports/world.ts";
 import type { ConnectionCheck } from "../protocol/doctor/distribution.ts";
-import { hexOf } from "../wire/built_ins.ts";
 import type { Secret } from "../wire/secret.ts";
 import { atom } from "../wire/etf/mod.ts";
 
@@ -33,7 +32,7 @@ export async function checkConnections(
   { nodes, address, cookie, tls, epmdPort }: Options,
 ): Promise<readonly ConnectionCheck[]> {
   if (nodes.length === 0) return [];
-  const name = `doctor-${hexOf(world.random.bytes(4))}@${address}`;
+  const name = `doctor-${world.random.bytes(4).toHex()}@${address}`;
   const distribution = {
     cookie: cookie.reveal(),
     tls,

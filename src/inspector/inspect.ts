@@ -7,7 +7,6 @@ import type { AnyRef } from "../otp/mod.ts";
 import { serveLocally } from "../ports/http/local_server.ts";
 import { outputOf } from "../ports/output.ts";
 import { realRandom } from "../ports/random.ts";
-import { hexOf } from "../wire/built_ins.ts";
 import { type InspectOptions, inspectSystem } from "./inspect_system.ts";
 
 /** Options for {@linkcode inspect}. */
@@ -56,7 +55,7 @@ export async function inspect(
   actor: AnyRef,
   { port: wanted = 0, ...options }: InspectServerOptions = {},
 ): Promise<InspectServer> {
-  const token = options.token ?? hexOf(realRandom.bytes(tokenBytes));
+  const token = options.token ?? realRandom.bytes(tokenBytes).toHex();
   const allow = options.allow ?? { restart: true, send: true };
   const inspector = inspectSystem(actor, { ...options, token, allow });
   const { server, port } = await serveLocally(inspector.listener, wanted);

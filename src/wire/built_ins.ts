@@ -1,36 +1,13 @@
 /**
- * Replaces built-in functions that Node 22 lacks. `Buffer` converts bytes, but silently cuts bad input off, so these check it.
+ * Stricter or faster forms of built-in functions.
  *
  * @module
  */
 import { Buffer } from "node:buffer";
 
-/** Converts bytes to lower-case hexadecimal digits. */
-export const hexOf: (bytes: Uint8Array) => string =
-  "toHex" in Uint8Array.prototype
-    ? (bytes) => bytes.toHex()
-    : (bytes) => bufferOf(bytes).toString("hex");
-
-/**
- * Converts hexadecimal digits to bytes.
- *
- * @throws {SyntaxError} If the text has other characters, or an odd number of digits.
- */
-export function bytesOfHex(hex: string): Uint8Array<ArrayBuffer> {
-  if (hex.length % 2 === 0 && !/[^\da-f]/i.test(hex)) {
-    return new Uint8Array(Buffer.from(hex, "hex"));
-  }
-  throw new SyntaxError("Cannot read a text as hexadecimal digits");
-}
-
-/** Converts bytes to base64 with padding. */
-export function base64Of(bytes: Uint8Array): string {
-  return bufferOf(bytes).toString("base64");
-}
-
 /**
  * Converts base64 to bytes, which may share their memory with others. Returns undefined unless the text is exactly what
- * {@linkcode base64Of} writes.
+ * `toBase64` writes.
  */
 export function decodeBase64(base64: string): Uint8Array | undefined {
   const bytes = Buffer.from(base64, "base64");
@@ -51,11 +28,7 @@ export function bytesOfBase64(base64: string): Uint8Array<ArrayBuffer> {
   return new Uint8Array(bytes);
 }
 
-function bufferOf({ buffer, byteOffset, length }: Uint8Array): Buffer {
-  return Buffer.from(buffer, byteOffset, length);
-}
-
-/** Returns the value of `key`. If there is none, stores and returns what `create` returns. */
+/** Does what `getOrInsertComputed` does, in about half the time if the key exists. */
 export function getOrInsert<Key, Value>(
   map: Map<Key, Value>,
   key: Key,
@@ -67,8 +40,3 @@ export function getOrInsert<Key, Value>(
   map.set(key, created);
   return created;
 }
-
-/** Typed arrays that only some runtimes have, by name. */
-export const newerViews: Readonly<
-  Record<string, new (buffer: ArrayBuffer) => unknown>
-> = typeof Float16Array === "undefined" ? {} : { Float16Array };

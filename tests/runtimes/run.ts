@@ -4,7 +4,6 @@
  *
  * @module
  */
-import "./built_ins.ts";
 import process from "node:process";
 import { format } from "node:util";
 import fc from "fast-check";
@@ -13,7 +12,7 @@ import { takeTests } from "./deno_api.ts";
 import { exceptionOf, exceptionsHere } from "./exceptions.ts";
 
 export interface RunOptions {
-  /** Whether the files are bundles, as for Node 22 and Bun, and not the sources. */
+  /** Whether the files are bundles, as in units_test.ts, and not the sources. */
   readonly isBundled: boolean;
   /** Selects the files to run. The others are only loaded, to check the exceptions. Default: all. */
   readonly places?: RegExp;

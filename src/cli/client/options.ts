@@ -6,7 +6,6 @@
 import type { Command } from "commander";
 import type { HttpClient } from "../../ports/http/client.ts";
 import type { LocalAccess } from "../../ports/world.ts";
-import { base64Of } from "../../wire/built_ins.ts";
 import { RestClient } from "./rest.ts";
 import { readSecret, readText, UsageError } from "../options/secret.ts";
 
@@ -142,7 +141,7 @@ async function authorizationOf(
     if (credentials.indexOf(":") < 1) {
       throw new UsageError("--user must be <name>:<password>, @FILE or -");
     }
-    return `Basic ${base64Of(new TextEncoder().encode(credentials))}`;
+    return `Basic ${new TextEncoder().encode(credentials).toBase64()}`;
   }
   if (token === undefined) return undefined;
   const bearer = (await readText(token, "the secret")).trim();

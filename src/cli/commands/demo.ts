@@ -14,7 +14,6 @@ import { outputOf } from "../../ports/output.ts";
 import { realWorld } from "../../ports/real_world.ts";
 import { httpPorts } from "../../protocol/settings/http.ts";
 import { reasonOf } from "../../protocol/general/reason.ts";
-import { hexOf } from "../../wire/built_ins.ts";
 import { httpOf, type HttpOption } from "../options/http.ts";
 import { invocation } from "../invocation.ts";
 import { interruption, unlessAborted } from "../interruption.ts";
@@ -40,7 +39,7 @@ export async function demo(): Promise<number> {
   await using err = outputOf("stderr");
   using interrupted = interruption();
   const { signal } = interrupted;
-  const cookie = hexOf(crypto.getRandomValues(new Uint8Array(12)));
+  const cookie = crypto.getRandomValues(new Uint8Array(12)).toHex();
   // The demo is no service, and its hints need a login wherever they are printed.
   const http = await httpOf({}, { isTerminal: true });
   let listening: HttpListening | undefined;

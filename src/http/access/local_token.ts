@@ -7,7 +7,6 @@
  */
 import { type HttpListening, localUrl } from "../../api/http.ts";
 import type { StoredAccess, World } from "../../ports/world.ts";
-import { hexOf } from "../../wire/built_ins.ts";
 import { Secret } from "../../wire/secret.ts";
 import { type Credentials, isToken } from "./credentials.ts";
 
@@ -27,7 +26,7 @@ export class LocalToken {
    * port in between, and received the old one.
    */
   store(listening: HttpListening): Partial<HttpListening> {
-    const token = hexOf(this.#world.random.bytes(tokenBytes));
+    const token = this.#world.random.bytes(tokenBytes).toHex();
     const url = localUrl(listening);
     const stored = this.#world.storeAccess?.({ url, token });
     if (!stored) return {};

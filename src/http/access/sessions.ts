@@ -5,7 +5,6 @@
  *
  * @module
  */
-import { hexOf } from "../../wire/built_ins.ts";
 import type { RestParts } from "../host.ts";
 import { basisOf, type Principal } from "./credentials.ts";
 import { hash } from "./tokens.ts";
@@ -42,7 +41,7 @@ export class Sessions {
 
   /** Starts a session and returns its id, which is a secret. */
   begin(principal: Principal, name: string): string {
-    const id = hexOf(this.#parts.random.bytes(idBytes));
+    const id = this.#parts.random.bytes(idBytes).toHex();
     const untilMs = this.#parts.clock.wallMs() + sessionMsMax;
     const ending = new AbortController();
 

@@ -8,7 +8,6 @@ import { createHash } from "node:crypto";
 import type { EventStream } from "../../api/event_stream.ts";
 import type { NodeEvent } from "../../api/events.ts";
 import type { Random } from "../../ports/world.ts";
-import { hexOf } from "../../wire/built_ins.ts";
 
 /** 256 bits, too many to guess. */
 const tokenBytes = 32;
@@ -42,7 +41,7 @@ export class OverlayTokens {
   of(overlay: string): string {
     const known = this.#tokens.get(overlay);
     if (known !== undefined) return known;
-    const token = hexOf(this.#random.bytes(tokenBytes));
+    const token = this.#random.bytes(tokenBytes).toHex();
     this.#tokens.set(overlay, token);
     this.#overlays.set(hash(token), overlay);
     return token;

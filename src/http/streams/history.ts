@@ -17,7 +17,6 @@ import { inTime } from "../../ports/in_time.ts";
 import type { Clock, Random } from "../../ports/world.ts";
 import { FairSlots } from "../../protocol/general/fair_slots.ts";
 import { Problem } from "../../protocol/problem_document.ts";
-import { hexOf } from "../../wire/built_ins.ts";
 import type { Principal } from "../access/credentials.ts";
 
 /** Open streams for a node. */
@@ -155,7 +154,7 @@ export class History<Event extends Kept> {
       if (this.#open.size === 0) this.#keeping.onIdle?.();
     };
     this.#open.add(open);
-    this.#epoch ??= hexOf(this.#parts.random.bytes(4));
+    this.#epoch ??= this.#parts.random.bytes(4).toHex();
     const start = this.#placeOf(from);
     start.text += warnings.map((text) => `: warning: ${text}\n\n`).join("");
     return eventStream(this.#texts(start, wants, open), over, {

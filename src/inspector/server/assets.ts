@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { bytesOfBase64, getOrInsert, hexOf } from "../../wire/built_ins.ts";
+import { bytesOfBase64, getOrInsert } from "../../wire/built_ins.ts";
 import {
   pageCommon,
   pageHtml,
@@ -144,5 +144,5 @@ async function decode({ content }: Asset): Promise<Decoded> {
   const bytes = bytesOfBase64(text);
   const digest = await crypto.subtle.digest("SHA-256", bytes);
   // Weak, because it is the same for compressed and decompressed responses.
-  return { bytes, etag: `W/"${hexOf(new Uint8Array(digest, 0, 12))}"` };
+  return { bytes, etag: `W/"${new Uint8Array(digest, 0, 12).toHex()}"` };
 }

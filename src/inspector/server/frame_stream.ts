@@ -7,7 +7,6 @@ import { inTime } from "../../ports/in_time.ts";
 import type { Clock, Random } from "../../ports/world.ts";
 import { FairSlots } from "../../protocol/general/fair_slots.ts";
 import { reasonOf } from "../../protocol/general/reason.ts";
-import { hexOf } from "../../wire/built_ins.ts";
 import type { About } from "./about.ts";
 import type { ViewerOptions } from "../watch/frame.ts";
 import type { InspectorSource, Viewing } from "../watch/source.ts";
@@ -93,7 +92,7 @@ export class FrameStreams {
   }
 
   #streamOf(use: Use, viewing: Viewing, free: () => void): Response {
-    const id = hexOf(this.#parts.random.bytes(idBytes));
+    const id = this.#parts.random.bytes(idBytes).toHex();
     this.#viewings.set(id, viewing);
     const over = () => {
       this.#viewings.delete(id);

@@ -8,7 +8,6 @@ import type { Random } from "../../ports/world.ts";
 import { Problem } from "../../protocol/problem_document.ts";
 import { readJson, tinyBodyBytesMax } from "../../protocol/request_body.ts";
 import { placeholderProblem } from "../../protocol/settings/placeholders.ts";
-import { hexOf } from "../../wire/built_ins.ts";
 import { SessionCookie } from "./session_cookie.ts";
 
 /** Shortest token. Attempts are not limited, so it must be hard to guess. */
@@ -86,7 +85,7 @@ export class TokenLogin {
   }
 
   #begin(request: Request): string {
-    const id = hexOf(this.#random.bytes(sessionBytes));
+    const id = this.#random.bytes(sessionBytes).toHex();
     this.#sessions.add(id);
     const [oldest] = this.#sessions;
     if (this.#sessions.size > sessionsMax) this.#sessions.delete(oldest!);

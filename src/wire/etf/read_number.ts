@@ -3,7 +3,6 @@
  *
  * @module
  */
-import { hexOf } from "../built_ins.ts";
 import type { ByteReader } from "../reader.ts";
 import { type EtfErrorCode, INTEGER_BYTES_MAX } from "./limits.ts";
 
@@ -28,7 +27,7 @@ export function readBig(reader: Reader, bytes: number): number | bigint {
 function bigEndian(lowestFirst: Uint8Array): bigint {
   if (lowestFirst.length === 0) return 0n;
   // Parsing hexadecimal takes linear time; parsing decimal doesn't.
-  return BigInt(`0x${hexOf(new Uint8Array(lowestFirst).reverse())}`);
+  return BigInt(`0x${new Uint8Array(lowestFirst).reverse().toHex()}`);
 }
 
 /** Reads `NEW_FLOAT_EXT`. Refuses NaN and infinities, which Erlang doesn't have. */

@@ -3,7 +3,6 @@
  *
  * @module
  */
-import { bytesOfHex } from "../built_ins.ts";
 import type { ByteWriter } from "../writer.ts";
 import { isAtomName } from "./atom.ts";
 import { Tag } from "./tags.ts";
@@ -66,7 +65,7 @@ export function requireWellFormed(text: string): void {
 
 function writeBig(writer: ByteWriter, value: bigint): void {
   const hex = (value < 0n ? -value : value).toString(16);
-  const magnitude = bytesOfHex(hex.length % 2 === 0 ? hex : `0${hex}`);
+  const magnitude = Uint8Array.fromHex(hex.length % 2 === 0 ? hex : `0${hex}`);
   const isSmall = magnitude.length <= 0xff;
   writer.u8(isSmall ? Tag.SMALL_BIG : Tag.LARGE_BIG);
   if (isSmall) writer.u8(magnitude.length);

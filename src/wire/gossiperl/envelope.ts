@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { base64Of, decodeBase64 } from "../built_ins.ts";
+import { decodeBase64 } from "../built_ins.ts";
 import { latin1Text } from "../text.ts";
 import { accept, refuse, type Result } from "../result.ts";
 import { ThriftReader } from "../thrift/reader.ts";
@@ -80,5 +80,5 @@ export function writeEnvelope(
   writer: ThriftWriter,
   { payloadType, payload, id }: Omit<Envelope, "bytes">,
 ): void {
-  codec.write(writer, { payloadType, text: base64Of(payload), id });
+  codec.write(writer, { payloadType, text: payload.toBase64(), id });
 }

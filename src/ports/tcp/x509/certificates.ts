@@ -4,7 +4,6 @@
  * @module
  */
 import { constants, verify, X509Certificate } from "node:crypto";
-import { hexOf } from "../../../wire/built_ins.ts";
 import { attempt, certificatesOf } from "../tls.ts";
 import { partsOf } from "./der.ts";
 import { verifyP521, verifyRsa } from "./large_keys.ts";
@@ -34,7 +33,7 @@ export function readCertificates(
 
 /** Certificates with the same result have signed the same others. */
 export function signerIdOf(one: X509Certificate): string {
-  return `${hexOf(partsOf(one.raw).key)} ${attempt(() => one.subject)}`;
+  return `${partsOf(one.raw).key.toHex()} ${attempt(() => one.subject)}`;
 }
 
 export function hasSigned(by: X509Certificate, one: X509Certificate): boolean {

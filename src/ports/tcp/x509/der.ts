@@ -3,7 +3,6 @@
  *
  * @module
  */
-import { hexOf } from "../../../wire/built_ins.ts";
 
 /** The tag of a certificate's version, which version 1 leaves out. */
 const versionTag = 0xa0;
@@ -39,7 +38,7 @@ export function partsOf(certificate: Uint8Array): CertificateParts {
     isVersion1,
     body: body!,
     signature: contentOf(signature!).subarray(1),
-    algorithm: hexOf(contentsOf(algorithm!)[0]!),
+    algorithm: contentsOf(algorithm!)[0]!.toHex(),
     saltLength: saltLengthOf(algorithm!),
     key: contentOf(key!).subarray(1),
   };
@@ -47,7 +46,7 @@ export function partsOf(certificate: Uint8Array): CertificateParts {
 
 function saltLengthOf(algorithm: Uint8Array): number | undefined {
   const [id, parameters] = elementsOf(algorithm);
-  if (!id || !parameters || hexOf(id) !== pss) return undefined;
+  if (!id || !parameters || id.toHex() !== pss) return undefined;
   const salt = elementsOf(parameters).find(([tag]) => tag === saltTag);
   return salt ? numberOf(contentOf(contentOf(salt))) : saltLengthDefault;
 }

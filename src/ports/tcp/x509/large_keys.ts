@@ -6,7 +6,6 @@
  * @module
  */
 import { createHash } from "node:crypto";
-import { bytesOfHex, hexOf } from "../../../wire/built_ins.ts";
 import { concat } from "../../../wire/bytes.ts";
 import { type CertificateParts, contentsOf } from "./der.ts";
 
@@ -31,7 +30,7 @@ export function verifyRsa(
   const message = power(integerOf(signature), exponent, modulus);
   return Object.entries(digestInfos).some(([hash, info]) => {
     const digest = digestOf(hash, body);
-    const padded = `00${info}${hexOf(digest)}`.padStart(
+    const padded = `00${info}${digest.toHex()}`.padStart(
       2 * signature.length - 4,
       "f",
     );
@@ -48,7 +47,7 @@ function isPss(
   digest: Uint8Array,
 ): boolean {
   if (message >> BigInt(bits) !== 0n || message % 256n !== 0xbcn) return false;
-  const bytes = bytesOfHex(
+  const bytes = Uint8Array.fromHex(
     message.toString(16).padStart(2 * Math.ceil(bits / 8), "0"),
   );
   const masked = bytes.subarray(0, -digest.length - 1);
@@ -62,7 +61,7 @@ function isPss(
   const start = block.findIndex((byte) => byte !== 0);
   const salt = block.subarray(start + 1);
   return block[start] === 1 &&
-    hexOf(seed) === hexOf(digestOf(hash, new Uint8Array(8), digest, salt));
+    seed.toHex() === digestOf(hash, new Uint8Array(8), digest, salt).toHex();
 }
 
 /** The point (x/z, y/z), or infinity if z is 0. The coordinates may be negative. */
@@ -86,7 +85,7 @@ export function verifyP521(
   const [r, s] = contentsOf(signature).map(integerOf);
   if (key[0] !== 4 || !r || !s || r >= order || s >= order) return false;
   const canonical = derOf("30", derOfInteger(r) + derOfInteger(s));
-  if (hexOf(signature) !== canonical) return false;
+  if (signature.toHex() !== canonical) return false;
   const point: Point = [
     integerOf(key.subarray(1, 67)),
     integerOf(key.subarray(67)),
@@ -110,7 +109,7 @@ export function verifyP521(
 function derOf(tag: string, content: string): string {
   const length = content.length / 2;
   const head = length < 0x80 ? [length] : [0x81, length];
-  return tag + hexOf(Uint8Array.from(head)) + content;
+  return tag + Uint8Array.from(head).toHex() + content;
 }
 
 /** The first bit is the sign. */
@@ -144,7 +143,7 @@ function power(base: bigint, exponent: bigint, modulus: bigint): bigint {
 }
 
 function integerOf(bytes: Uint8Array): bigint {
-  return BigInt(`0x0${hexOf(bytes)}`);
+  return BigInt(`0x0${bytes.toHex()}`);
 }
 
 function digestOf(hash: string, ...parts: readonly Uint8Array[]): Uint8Array {
