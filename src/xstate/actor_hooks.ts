@@ -1,6 +1,6 @@
 /**
  * Prepares an actor of the program before its first snapshot. It replaces the functions through which actions run and
- * listeners subscribe, and lets `steps.ts` surround each step (XState 5.33.4).
+ * listeners subscribe, and lets `steps.ts` surround each step (XState 5.33.5).
  *
  * @module
  */

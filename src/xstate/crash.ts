@@ -2,7 +2,7 @@
  * Crashes a running actor from outside, as if it had thrown an error itself, to test supervision.
  *
  * An actor calls its logic in each step and crashes if that throws. So this sends it an event, whose step
- * throws. The result is the same as for an error of its own (XState 5.33.4;
+ * throws. The result is the same as for an error of its own (XState 5.33.5;
  * `tests/otp/xstate_contract*_test.ts` checks this).
  *
  * @module

@@ -1,7 +1,7 @@
 /**
  * How an actor gets its first snapshot. XState computes that in the actor's constructor, before anybody has the actor.
  *
- * This replaces the actor's `_initState` and `getSnapshot` (XState 5.33.4; `tests/otp/start_test.ts` checks this).
+ * This replaces the actor's `_initState` and `getSnapshot` (XState 5.33.5; `tests/otp/start_test.ts` checks this).
  *
  * @module
  */

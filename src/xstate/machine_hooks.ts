@@ -1,5 +1,5 @@
 /**
- * Changes which transitions a machine selects for an event. This replaces its `getTransitionData` (XState 5.33.4).
+ * Changes which transitions a machine selects for an event. This replaces its `getTransitionData` (XState 5.33.5).
  *
  * @module
  */
@@ -22,7 +22,7 @@ export function selectingWith(
     select(snapshot, event, usual);
 }
 
-/** Runs `step` such that its event takes exactly these transitions. No other region sees the event (XState 5.33.4). */
+/** Runs `step` such that its event takes exactly these transitions. No other region sees the event (XState 5.33.5). */
 export function taking(
   transitions: readonly Transition[],
   { machine }: MachineSnapshot,

@@ -1,6 +1,6 @@
 /**
  * Reads the mailbox of an actor, and remembers what was in it when the actor ended: the event that it was handling, and those
- * that still waited. XState 5.33.4 handles events at once, unless the actor is in the middle of a step. So events wait only
+ * that still waited. XState 5.33.5 handles events at once, unless the actor is in the middle of a step. So events wait only
  * during a step, or before the actor starts.
  *
  * @module

@@ -2,7 +2,7 @@
  * Undoes the step of a machine whose action `reply` has thrown. The root of a saved or durable actor undoes any step itself.
  *
  * XState replaces the snapshot only after a step, and defers what that sends, emits, starts and stops.  So its
- * `_error`, which gets what a step has thrown, can still take the step back (XState 5.33.4).
+ * `_error`, which gets what a step has thrown, can still take the step back (XState 5.33.5).
  *
  * @module
  */

@@ -189,7 +189,7 @@ export function pathOf(ref: AnyRef): string {
     (parent ? childPath(parent, ref.id) : rootName(ref));
 }
 
-/** XState 5.33.4's name for a machine without an id. */
+/** XState 5.33.5's name for a machine without an id. */
 const unnamed = "(machine)";
 
 /** The root's id. If it was generated, the system id or the machine's id instead. */

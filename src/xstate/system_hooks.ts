@@ -1,6 +1,6 @@
 /**
  * Replaces the functions of XState's systems, once for each system, and asks its runner and its tree in a fixed order
- * (XState 5.33.4; `tests/otp/xstate_contract*_test.ts` checks this).
+ * (XState 5.33.5; `tests/otp/xstate_contract*_test.ts` checks this).
  *
  * A node's tree has a system. A key has a system of its own, with a runner. A spawned actor has a runner and a _view_ of the
  * tree's system: an object with its own system ids, which passes everything else on. Its descendants inherit that view.

@@ -1,5 +1,5 @@
 /**
- * Indexes timers by actor. XState 5.33.4 keeps the timers of a system in one object, `_scheduledEvents`, and searches
+ * Indexes timers by actor. XState 5.33.5 keeps the timers of a system in one object, `_scheduledEvents`, and searches
  * all of it whenever an actor ends.
  *
  * @module

@@ -2,7 +2,7 @@
  * Measures the steps that timers start, such as sweeps, rounds and retries. A sweep may send an event to every member
  * and handles all of them within the same step. Nothing else runs during that time.
  *
- * XState 5.33.4 names such an event `xstate.after.<delay>.<state>`.
+ * XState 5.33.5 names such an event `xstate.after.<delay>.<state>`.
  *
  * @module
  */

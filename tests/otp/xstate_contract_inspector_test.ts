@@ -1,5 +1,5 @@
 /**
- * What crashes from outside, inspection and the kinds of actors assume about XState 5.33.4. If a case fails after an
+ * What crashes from outside, inspection and the kinds of actors assume about XState 5.33.5. If a case fails after an
  * upgrade, its name says which assumption to check first.
  */
 // deno-lint-ignore-file no-explicit-any -- the contract is about what XState's types hide

@@ -1,4 +1,4 @@
-/** What supervision assumes about XState 5.33.4: parents, children and system ids. */
+/** What supervision assumes about XState 5.33.5: parents, children and system ids. */
 // deno-lint-ignore-file no-explicit-any -- the contract is about what XState's types hide
 import assert from "node:assert/strict";
 import {

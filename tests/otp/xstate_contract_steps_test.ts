@@ -1,5 +1,5 @@
 /**
- * What supervision and the machines assume about the order of events in XState 5.33.4: within a step, over time, and
+ * What supervision and the machines assume about the order of events in XState 5.33.5: within a step, over time, and
  * under inspection.
  */
 // deno-lint-ignore-file no-explicit-any -- the contract is about what XState's types hide

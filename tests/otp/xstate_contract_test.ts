@@ -1,5 +1,5 @@
 /**
- * What ending subtrees assumes about XState 5.33.4: when actors register and unregister, and the effects of a crash. If
+ * What ending subtrees assumes about XState 5.33.5: when actors register and unregister, and the effects of a crash. If
  * a case fails after an upgrade, its name says which assumption to check first.
  */
 // deno-lint-ignore-file no-explicit-any -- the contract is about what XState's types hide

@@ -2,7 +2,7 @@
  * Checks every step of every machine while it runs: two calls of `transition()` beforehand return what the actor then
  * does, and change no map or set.
  *
- * It replaces `transition` of XState's machines, which each machine binds when it is created (XState 5.33.4). So import
+ * It replaces `transition` of XState's machines, which each machine binds when it is created (XState 5.33.5). So import
  * this module before all others.
  *
  * @module

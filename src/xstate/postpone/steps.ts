@@ -1,7 +1,7 @@
 /**
  * The steps of a machine with `postpone`. No other machine runs any of this.
  *
- * This replaces the actor's `_stopProcedure` (XState 5.33.4).
+ * This replaces the actor's `_stopProcedure` (XState 5.33.5).
  *
  * @module
  */
