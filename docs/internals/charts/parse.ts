@@ -10,8 +10,8 @@
 import { notes, readForSite } from "../../site/notes.ts";
 
 // Variables keep these packages out of the project's module graph and lock file.
-const sanitizerPackage = "npm:dompurify@3.5.1";
-const mermaidPackage = "npm:mermaid@12.4.1";
+const sanitizerPackage = "npm:dompurify@3.5.3";
+const mermaidPackage = "npm:mermaid@13.0.0";
 
 const { default: sanitizer } = await import(sanitizerPackage);
 // The sanitizer needs a DOM, but parsing doesn't need the sanitizer.
