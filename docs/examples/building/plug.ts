@@ -1,4 +1,4 @@
-import mqtt from "npm:mqtt@5.17.0"; // on Node: "mqtt"
+import mqtt from "npm:mqtt@5.18.1"; // on Node: "mqtt"
 import { startDevice } from "./cluster.ts";
 
 const broker = mqtt.connect("mqtt://127.0.0.1");
