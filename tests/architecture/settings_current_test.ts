@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Ajv } from "ajv";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { settingsDocuments } from "../../docs/reference/generate_settings.ts";
 import {
   configurationFiles,
@@ -18,12 +18,12 @@ Deno.test("the documents on settings match the schemas", () => {
   assert.deepEqual(paths, [], "Run deno task settings");
 });
 
-Deno.test("the schema for editors takes what is right, and notices a slip of the pen", () => {
+Deno.test("the schema for editors takes what is right, and notices a slip of the pen", async () => {
   const schema = JSON.parse(
     documents.get("docs/reference/settings.schema.json")!,
   );
   const takes = new Ajv({ strict: false }).compile(schema);
-  fc.assert(fc.property(configurationFiles, (file) => {
+  await fc.assert(fc.property(configurationFiles, (file) => {
     assert(takes(withoutUndefined(file)), JSON.stringify(takes.errors));
   }));
   const office = {

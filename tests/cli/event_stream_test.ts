@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   eventsOf,
   lineCharsMax,
@@ -17,7 +17,7 @@ const expected: readonly StreamEvent[] = [
 Deno.test("chunk boundaries don't change the events", async () => {
   const bytes = new TextEncoder().encode(text);
   const cuts = fc.array(fc.integer({ min: 0, max: bytes.length }));
-  await fc.assert(fc.asyncProperty(cuts, async (places) => {
+  await fc.assert(fc.property(cuts, async (places) => {
     const ends = [...places.sort((one, other) => one - other), bytes.length];
     const chunks = ends.map((end, i) => bytes.slice(ends[i - 1] ?? 0, end));
     const events = await Array.fromAsync(
@@ -28,7 +28,7 @@ Deno.test("chunk boundaries don't change the events", async () => {
 });
 
 Deno.test("any bytes can be parsed", async () => {
-  await fc.assert(fc.asyncProperty(
+  await fc.assert(fc.property(
     fc.array(fc.uint8Array()),
     async (chunks) => {
       const events = eventsOf(ReadableStream.from(chunks));

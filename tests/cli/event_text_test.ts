@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { jsonLine, tidyLine, tidyLines } from "../../src/cli/event_text.ts";
 import type { NodeEvent, NodeNotification } from "../../src/api/events.ts";
 import { warnings } from "../../src/problems/from_events.ts";
@@ -205,9 +205,9 @@ for (const [event, sentence] of table) {
   });
 }
 
-Deno.test("names from other hosts can't forge lines or move the cursor", () => {
+Deno.test("names from other hosts can't forge lines or move the cursor", async () => {
   const text = fc.string({ unit: "binary" });
-  fc.assert(
+  await fc.assert(
     fc.property(text, text, (name, where) => {
       const peer = { topology, node: name, address: where };
       for (const type of ["peer_alive", "heartbeat_received"] as const) {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import * as v from "valibot";
 import { entryOf } from "../../src/cli/log/entry.ts";
 import { CommandLog, levelOf } from "../../src/cli/log/log.ts";
@@ -181,9 +181,9 @@ Deno.test("a debug log contains no secrets, and shows which actors stopped", asy
   );
 });
 
-Deno.test("an entry is one line without control characters, whatever a node is called", () => {
+Deno.test("an entry is one line without control characters, whatever a node is called", async () => {
   const moment = { atMs: 0, repeats: 2 };
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit: "binary" }), (name) => {
       const { clock } = simulation({ seed: 1 });
       const lines: string[] = [];

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { shellVariable, shellWord } from "../../src/cli/shell_word.ts";
 
 // tests/platforms/wine.ts pastes such words into Wine's cmd.exe.
@@ -19,9 +19,9 @@ Deno.test("hints on Windows have the quotes of cmd.exe", () => {
   assert.equal(shellVariable("PORT", 7, "darwin"), "PORT=7 ");
 });
 
-Deno.test("cmd.exe finds no operator, separator or variable in a word", () => {
+Deno.test("cmd.exe finds no operator, separator or variable in a word", async () => {
   const unit = fc.constantFrom(...'a \\"%^&|<>()\n');
-  fc.assert(fc.property(fc.string({ unit }), (text) => {
+  await fc.assert(fc.property(fc.string({ unit }), (text) => {
     assert.match(shellWord(text, "win32"), /^("[^"%\n]*"|\^%|[\w\\])+$/);
   }));
 });

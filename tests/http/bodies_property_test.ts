@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { fromTransition } from "xstate";
 import type { ActorEvent } from "../../src/api/erlang.ts";
 import { routes } from "../../src/http/routes/mod.ts";
@@ -83,7 +83,7 @@ for (const { method, path } of routes.filter(({ body }) => body)) {
       !path.includes("digest");
     if (!isNew) await world.done(world.node.topologies.add("gossip", {}));
     let refused = 0;
-    const property = fc.asyncProperty(
+    const property = fc.property(
       body,
       fc.constantFrom(
         "quarantine_after",
@@ -141,7 +141,7 @@ Deno.test("no name in a path causes a 500", async () => {
     ),
   );
   const routeIndex = fc.nat(routes.length - 1);
-  const property = fc.asyncProperty(
+  const property = fc.property(
     routeIndex,
     part,
     part,

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { forwarded } from "../../src/http/access/forwarded.ts";
 import { basic, RestWorld, users } from "./rest_world.ts";
 
@@ -82,13 +82,13 @@ Deno.test("headers of an untrusted peer are ignored", () => {
   }
 });
 
-Deno.test("no client can impersonate another, whatever it sends to the proxy", () => {
+Deno.test("no client can impersonate another, whatever it sends to the proxy", async () => {
   const real = "192.0.2.1";
   const piece = fc.constantFrom(
     ...["for=", "6.6.6.6", '"', ";", ",", " ", "proto=https", "\\", "x="],
   );
   const text = fc.array(piece, { maxLength: 12 }).map((all) => all.join(""));
-  fc.assert(
+  await fc.assert(
     fc.property(text, text, fc.boolean(), (own, other, isStandard) => {
       const [header, unused, entry] = isStandard
         ? ["forwarded", "x-forwarded-for", `for=${real};host="ops.example"`]

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { sessionMsMax, sessionsMax } from "../../src/http/access/sessions.ts";
 import { keepAliveMs } from "../../src/inspector/server/event_stream.ts";
 import { as, basic, holder, office, RestWorld, users } from "./rest_world.ts";
@@ -463,7 +463,7 @@ Deno.test("no request causes an internal error", async () => {
     fc.constantFrom('{"__proto__":1}', '{"action":"restart","id":"x:0"}'),
   );
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.constantFrom("GET", "HEAD", "POST", "PUT", "DELETE", "OPTIONS"),
       fc.array(word, { maxLength: 3 }),
       fc.dictionary(fc.constantFrom("node", "format", "token"), fc.string()),

@@ -1,7 +1,7 @@
 import { reconfigurationOf } from "../support/reconfiguration.ts";
 import { seedOf, tries } from "../support/sim_scenario.ts";
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   type Node,
   type NodeEvent,
@@ -131,7 +131,7 @@ function office(more: object = {}) {
 
 Deno.test("applying a changed file gives the same result as starting with it", async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       configurationFiles,
       configurationFiles,
       async (one, other) => {
@@ -161,7 +161,7 @@ Deno.test("applying a changed file gives the same result as starting with it", a
 
 Deno.test("a refused file changes nothing, whether a setting or the system refuses it", async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       configurationFiles,
       configurationFiles,
       async (one, other) => {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   decodeTerm,
   encodeTerm,
@@ -50,7 +50,7 @@ async function encodingsOfOtp(
 }
 
 const terms: readonly Term[] = [
-  ...fc.sample(anyTerm, { seed: 8, numRuns: 300 }),
+  ...await fc.sample(anyTerm, { seed: 8, numRuns: 300 }),
   "x".repeat(5000).split("").map(() => 7),
 ];
 

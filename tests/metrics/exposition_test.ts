@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { exposition } from "../../src/metrics/exposition.ts";
 import {
   Counter,
@@ -62,8 +62,8 @@ Deno.test("a histogram's buckets are cumulative, and the last one equals its cou
   assert.equal(lines.length, durationBounds.length + 3);
 });
 
-Deno.test("any label value is escaped, so that it can't forge a line", () => {
-  fc.assert(fc.property(fc.string({ unit: "binary" }), (name) => {
+Deno.test("any label value is escaped, so that it can't forge a line", async () => {
+  await fc.assert(fc.property(fc.string({ unit: "binary" }), (name) => {
     const counter = new Counter({ ...heard, help: "Heard." });
     counter.add([name, "x"]);
     const lines = exposition([counter]).trimEnd().split("\n");

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   OverlayStatistics,
   statisticsSeriesMax,
@@ -9,11 +9,11 @@ import { StatisticsRing } from "../../src/metrics/statistics_ring.ts";
 
 const dayMs = 86_400_000;
 
-Deno.test("a window counts the traffic within it, up to one step short", () => {
+Deno.test("a window counts the traffic within it, up to one step short", async () => {
   const times = fc.array(fc.integer({ min: 0, max: 2 * dayMs }), {
     maxLength: 200,
   });
-  fc.assert(fc.property(times, (unsorted) => {
+  await fc.assert(fc.property(times, (unsorted) => {
     const ring = new StatisticsRing();
     const sorted = unsorted.toSorted((a, b) => a - b);
     for (const atMs of sorted) ring.add(atMs, 1, 100);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   intensityDefault,
   isRestarted,
@@ -28,7 +28,7 @@ Deno.test("rest_for_one restarts the failed child and those that started later",
   assert.deepEqual(affected("rest_for_one", abc, "c"), ["c"]);
 });
 
-Deno.test("the affected children include the failed one, in start order", () => {
+Deno.test("the affected children include the failed one, in start order", async () => {
   const strategies = fc.constantFrom<Strategy>(
     "one_for_one",
     "rest_for_one",
@@ -36,7 +36,7 @@ Deno.test("the affected children include the failed one, in start order", () => 
   );
   const orders = fc.uniqueArray(fc.string(), { minLength: 1 });
   const runs = fc.tuple(strategies, orders, fc.nat());
-  fc.assert(fc.property(runs, ([strategy, order, pick]) => {
+  await fc.assert(fc.property(runs, ([strategy, order, pick]) => {
     const failed = order[pick % order.length]!;
     const hit = affected(strategy, order, failed);
     assert(hit.includes(failed));
@@ -66,9 +66,9 @@ Deno.test("a restart counts until the window has passed, its end included", () =
   assert.deepEqual(recordRestart([0, 50], 101, intensity), [50, 101]);
 });
 
-Deno.test("the restart history does not grow beyond its window", () => {
+Deno.test("the restart history does not grow beyond its window", async () => {
   const times = fc.array(fc.nat(1_000));
-  fc.assert(fc.property(times, (gaps) => {
+  await fc.assert(fc.property(times, (gaps) => {
     let nowMs = 0;
     let history: readonly number[] = [];
     for (const gap of gaps) {

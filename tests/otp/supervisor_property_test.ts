@@ -1,6 +1,6 @@
 /** Random trees with random failures: the right actors run, and none outlives its parent. */
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { createMachine } from "xstate";
 import {
   type AnyRef,
@@ -303,8 +303,8 @@ function lineage(ref: AnyRef): string[] {
   return [pathOf(ref), ...childrenOf(ref).flatMap(lineage)];
 }
 
-Deno.test("random trees survive random failures, and leave nothing behind", () => {
-  fc.assert(
+Deno.test("random trees survive random failures, and leave nothing behind", async () => {
+  await fc.assert(
     fc.property(trees, troubles, (branch, list) => {
       const world = startWorld(branch);
       assertSound(world);
@@ -333,7 +333,7 @@ Deno.test("random trees survive random failures, and leave nothing behind", () =
 });
 
 Deno.test("a random tree that gives up names the crashed actor in its chain of causes", async () => {
-  await fc.assert(fc.asyncProperty(trees, troubles, async (branch, list) => {
+  await fc.assert(fc.property(trees, troubles, async (branch, list) => {
     const world = startWorld(branch);
     for (const [serial, trouble] of list.entries()) {
       if (world.root.getSnapshot().status !== "active") break;

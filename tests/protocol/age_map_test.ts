@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { AgeMap } from "../../src/protocol/general/age_map.ts";
 
 /** The size of the heap without garbage. */
@@ -11,12 +11,12 @@ function bytesInUse(): number {
   return Deno.memoryUsage().heapUsed;
 }
 
-Deno.test("an age map finds the entry that was set first, whatever is set and deleted", () => {
+Deno.test("an age map finds the entry that was set first, whatever is set and deleted", async () => {
   const steps = fc.array(
     fc.tuple(fc.constantFrom("set", "delete", "delete oldest"), fc.nat(9)),
     { maxLength: 200 },
   );
-  fc.assert(fc.property(steps, (steps) => {
+  await fc.assert(fc.property(steps, (steps) => {
     const it = new AgeMap<number>();
     const model = new Map<string, number>();
     for (const [index, [step, number]] of steps.entries()) {

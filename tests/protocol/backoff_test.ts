@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   backoffMs,
   backoffMsMax,
   backoffMsMin,
 } from "../../src/protocol/general/backoff.ts";
 
-Deno.test("a pause is a whole number from 250 ms to 30 s for any attempt and random number", () => {
+Deno.test("a pause is a whole number from 250 ms to 30 s for any attempt and random number", async () => {
   assert.equal(backoffMsMin, 250);
   assert.equal(backoffMsMax, 30_000);
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.nat(),
       fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true }),
@@ -22,8 +22,8 @@ Deno.test("a pause is a whole number from 250 ms to 30 s for any attempt and ran
   );
 });
 
-Deno.test("a pause never gets shorter with more refusals or a larger random number", () => {
-  fc.assert(
+Deno.test("a pause never gets shorter with more refusals or a larger random number", async () => {
+  await fc.assert(
     fc.property(
       fc.nat(20),
       fc.double({ min: 0, max: 0.99, noNaN: true }),

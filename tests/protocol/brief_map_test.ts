@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { BriefMap, BriefSet } from "../../src/protocol/general/brief_map.ts";
 
-Deno.test("a brief map has what a Map has, in the same order, whatever is set and deleted", () => {
+Deno.test("a brief map has what a Map has, in the same order, whatever is set and deleted", async () => {
   const steps = fc.array(fc.tuple(fc.boolean(), fc.nat(7)), {
     maxLength: 1_000,
     size: "max",
   });
-  fc.assert(fc.property(steps, (steps) => {
+  await fc.assert(fc.property(steps, (steps) => {
     const it = new BriefMap<number, number>(), model = new Map();
     for (const [index, [isSet, key]] of steps.entries()) {
       if (isSet) {

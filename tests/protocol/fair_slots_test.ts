@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { FairSlots } from "../../src/protocol/general/fair_slots.ts";
 
 Deno.test("a user has a limit, and freeing a slot twice counts once", () => {
@@ -25,10 +25,10 @@ Deno.test("a privileged user always gets a first slot, but not a second one", ()
   assert.deepEqual(evicted, ["a"]);
 });
 
-Deno.test("there are never too many slots in use, and every user keeps a fair share", () => {
+Deno.test("there are never too many slots in use, and every user keeps a fair share", async () => {
   const total = 12, perUser = 8;
   const step = fc.tuple(fc.constantFrom("a", "b", "c", "d"), fc.boolean());
-  fc.assert(fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
+  await fc.assert(fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
     const slots = new FairSlots({ total, perUser });
     const held: { user: string; free: () => void }[] = [];
     const countOf = (user: string) =>

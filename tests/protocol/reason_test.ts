@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { printable, reasonOf } from "../../src/protocol/general/reason.ts";
 
 Deno.test("a reason is the chain of causes on one line", () => {
@@ -82,9 +82,9 @@ Deno.test("a reason joins the lines of a message, but a line break in a name is 
   assert.equal(printable("a\nb"), "a\\u000ab");
 });
 
-Deno.test("a reason is one line of at most 500 characters", () => {
+Deno.test("a reason is one line of at most 500 characters", async () => {
   const text = fc.string({ unit: "binary", maxLength: 1_000 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(text, { minLength: 1, maxLength: 5 }), (texts) => {
       const error = texts.reduce<Error | undefined>(
         (cause, message) => new Error(message, { cause }),

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   hasRoundedInteger,
   isRoundedInteger,
@@ -10,10 +10,10 @@ const number = fc.stringMatching(
   { size: "medium" },
 );
 
-Deno.test("a text has a rounded integer if one of its numbers is one, whatever its strings hold", () => {
+Deno.test("a text has a rounded integer if one of its numbers is one, whatever its strings hold", async () => {
   const space = fc.constantFrom("", " ", "\n", "\t");
   let rounded = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(number, number, number, space, (a, b, quoted, space) => {
       const text = JSON.stringify(`\\":${quoted},${quoted}\\`);
       const expected = isRoundedInteger(a) || isRoundedInteger(b);

@@ -6,7 +6,7 @@
  */
 import process from "node:process";
 import { format } from "node:util";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { propertySeed } from "../support/sim_scenario.ts";
 import { takeTests } from "./deno_api.ts";
 import { exceptionOf, exceptionsHere } from "./exceptions.ts";

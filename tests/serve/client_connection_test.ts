@@ -5,7 +5,7 @@
  */
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { clientConnectionMachine } from "../../actors/client/connection.ts";
 import { type Asked, batches, PlayedServer, shown } from "./played_server.ts";
 
@@ -75,7 +75,7 @@ Deno.test("random steps take the connection through exactly the transitions of i
     )
   );
   const seen = new Set<string>(), steps = fc.array(fc.nat(), { minLength: 12 });
-  for (const numbers of fc.sample(steps, { seed: 1, numRuns: 150 })) {
+  for (const numbers of await fc.sample(steps, { seed: 1, numRuns: 150 })) {
     await walk(numbers, seen);
   }
   assert.deepEqual([...seen].sort(), [...new Set(drawn)].sort());

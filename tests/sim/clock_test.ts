@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { VirtualClock } from "../../src/sim/mod.ts";
 import { VIRTUAL_EPOCH_MS } from "../../src/sim/clock.ts";
 
@@ -72,8 +72,8 @@ Deno.test("a cleared timer doesn't fire, and clearing it twice or late has no ef
   assert.equal(clock.timersWaiting, 0);
 });
 
-Deno.test("timers fire in order after any sequence of setting and clearing", () => {
-  fc.assert(fc.property(
+Deno.test("timers fire in order after any sequence of setting and clearing", async () => {
+  await fc.assert(fc.property(
     fc.array(
       fc.record({ delayMs: fc.nat(50), clears: fc.option(fc.nat(99)) }),
       { maxLength: 100 },

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { heartbeatMsMax } from "../../actors/topology/beacon.ts";
 import { type Node, type NodeEvent, startNode } from "../../mod.ts";
 import {
@@ -95,7 +95,7 @@ function configurationOf(file: ConfigurationFile, address: string) {
 scenario(
   "a cluster applies a series of settings files without losing a member or peer",
   async (seed) => {
-    const [first, ...others] = fc.sample(files, {
+    const [first, ...others] = await fc.sample(files, {
       numRuns: filesPerSeed + 1,
       seed,
     });

@@ -4,9 +4,9 @@
  *
  * @module
  */
-import fc from "unseeded-fast-check";
+import * as fc from "unseeded-fast-check";
 import { propertySeed } from "./sim_scenario.ts";
 
 fc.configureGlobal({ seed: propertySeed });
 
-export { default } from "unseeded-fast-check";
+export * from "unseeded-fast-check";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Frame } from "../../src/wire/gossiperl/frames.ts";
 
 export function anyFrame(session: fc.Arbitrary<number>): fc.Arbitrary<Frame> {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   bytesOfBase64,
   decodeBase64,
@@ -9,8 +9,8 @@ import {
 import { decodeValue } from "../../src/wire/values/decode.ts";
 import { encodeValue } from "../../src/wire/values/encode.ts";
 
-Deno.test("bytesOfBase64 reads what Buffer writes", () => {
-  fc.assert(fc.property(fc.uint8Array(), (bytes) => {
+Deno.test("bytesOfBase64 reads what Buffer writes", async () => {
+  await fc.assert(fc.property(fc.uint8Array(), (bytes) => {
     const text = Buffer.from(bytes).toString("base64");
     assert.deepEqual(bytesOfBase64(text), Uint8Array.from(bytes));
   }));
@@ -25,11 +25,11 @@ Deno.test("bytesOfBase64 allows white space and missing padding, and nothing els
   }
 });
 
-Deno.test("only canonical base64 is decoded", () => {
+Deno.test("only canonical base64 is decoded", async () => {
   const unit = fc.constantFrom(..."AQZaz09+/=-_ \n\0éŁ");
   const canonical =
     /^(?:[A-Za-z\d+/]{4})*(?:[A-Za-z\d+/][AQgw]==|[A-Za-z\d+/]{2}[AEIMQUYcgkosw048]=)?$/;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit, maxLength: 8 }), (text) => {
       assert.equal(decodeBase64(text) !== undefined, canonical.test(text));
     }),

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { openEnvelope, sealEnvelope } from "../../src/wire/cbc_envelope.ts";
 import { cipherOf, encrypted } from "./vectors.ts";
 
@@ -36,8 +36,8 @@ Deno.test("only padding of 1 to 16 equal bytes is removed", () => {
   }
 });
 
-Deno.test("any bytes are decrypted completely or refused", () => {
-  fc.assert(
+Deno.test("any bytes are decrypted completely or refused", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 100 }), (packet) => {
       const opened = openEnvelope(packet, cipher);
       const isWhole = packet.length >= 32 && packet.length % 16 === 0;

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   checksumOf,
   heldOf,
@@ -13,9 +13,9 @@ import {
 const notes = Array.from({ length: 5_000 }, (_, id) => ({ id, text: "🐦" }));
 const board = JSON.stringify(notes);
 
-Deno.test("an edited text arrives whole, and costs a few chunks", () => {
+Deno.test("an edited text arrives whole, and costs a few chunks", async () => {
   const edits = fc.tuple(fc.nat(4_999), fc.nat(50), fc.string(), fc.nat());
-  fc.assert(
+  await fc.assert(
     fc.property(edits, ([at, gone, text, salt]) => {
       const after = JSON.stringify(notes.toSpliced(at, gone, { id: -1, text }));
       const held = heldOf([board], salt, 512);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { concat } from "../../src/wire/bytes.ts";
 import { WebSocketReader } from "../../src/wire/websocket.ts";
 
@@ -19,28 +19,30 @@ function frame(opcode: number, data: Uint8Array, isFinal = true): Uint8Array {
   return concat(Uint8Array.of(first, ...size), mask, masked);
 }
 
-Deno.test("texts arrive whole, however their bytes and frames are split", () => {
+Deno.test("texts arrive whole, however their bytes and frames are split", async () => {
   const text = fc.string({ maxLength: 300, unit: "grapheme" });
   const cuts = fc.array(fc.nat({ max: 400 }), { minLength: 1, maxLength: 9 });
-  fc.assert(fc.property(fc.array(text), cuts, cuts, (texts, cuts, frames) => {
-    const stream = concat(...texts.flatMap((text) => {
-      const bytes = utf8.encode(text);
-      const middle = Math.min(frames[0]!, bytes.length);
-      return [
-        frame(1, bytes.slice(0, middle), false),
-        frame(9, utf8.encode("?")),
-        frame(0, bytes.slice(middle)),
-      ];
-    }));
-    const reader = new WebSocketReader(10_000);
-    const arrived: string[] = [];
-    for (let at = 0, i = 0; at < stream.length; i++) {
-      const end = at + 1 + cuts[i % cuts.length]!;
-      arrived.push(...reader.push(stream.slice(at, end)).texts);
-      at = end;
-    }
-    assert.deepEqual(arrived, texts);
-  }));
+  await fc.assert(
+    fc.property(fc.array(text), cuts, cuts, (texts, cuts, frames) => {
+      const stream = concat(...texts.flatMap((text) => {
+        const bytes = utf8.encode(text);
+        const middle = Math.min(frames[0]!, bytes.length);
+        return [
+          frame(1, bytes.slice(0, middle), false),
+          frame(9, utf8.encode("?")),
+          frame(0, bytes.slice(middle)),
+        ];
+      }));
+      const reader = new WebSocketReader(10_000);
+      const arrived: string[] = [];
+      for (let at = 0, i = 0; at < stream.length; i++) {
+        const end = at + 1 + cuts[i % cuts.length]!;
+        arrived.push(...reader.push(stream.slice(at, end)).texts);
+        at = end;
+      }
+      assert.deepEqual(arrived, texts);
+    }),
+  );
 });
 
 Deno.test("large messages arrive, and too large ones end the connection", () => {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { defineOverlay, publishTo } from "rookery";
 import { actionsOf } from "../../../src/inspector/chart/action.ts";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   and,
   type AnyStateMachine,
@@ -55,7 +55,7 @@ Deno.test("a machine rebuilt from its chart has the same chart", () => {
   assert.deepEqual(chartOf(rebuild(chart, everythingMachine)), chart);
 });
 
-Deno.test("a machine rebuilt from its chart behaves the same for all events", () => {
+Deno.test("a machine rebuilt from its chart behaves the same for all events", async () => {
   const original: AnyStateMachine = everythingMachine;
   const again = rebuild(chart, original);
   const events = [
@@ -66,7 +66,7 @@ Deno.test("a machine rebuilt from its chart behaves the same for all events", ()
     "xstate.after.later.everything.work.first",
   ];
   const reached = new Set<string>();
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.constantFrom(...events)), (types) => {
       let ours = getInitialSnapshot(original);
       let theirs = getInitialSnapshot(again);

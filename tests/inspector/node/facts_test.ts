@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import * as v from "valibot";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { defineOverlay, type MemberView, type Node } from "../../../mod.ts";
 import type { RunningOverlays } from "../../../src/overlays/overlays.ts";
 import { listedMax, nodeFacts } from "../../../src/inspector/node/facts.ts";
@@ -183,7 +183,7 @@ Deno.test("facts have each subscriber's types, backlog and retransmissions", asy
 
 Deno.test("the counts of each type say what has become of its events", () =>
   fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(fc.constantFrom("chat", "typo", "bad"), {
         maxLength: 200,
         size: "max",

@@ -2,7 +2,7 @@
  * One node watches the actors of another, over a fake connection that can be cut and delivers any reply.
  */
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   pieceBytesMax,
   replyOf,
@@ -302,7 +302,7 @@ Deno.test("every request gets a valid reply, and invalid ones have no effect", a
     ),
   );
   await fc.assert(
-    fc.asyncProperty(given, async (request) => {
+    fc.property(given, async (request) => {
       const answer = await new Promise<Term>((resolve) => {
         viewers.answer(request, resolve, "a@here");
         viewers.end();
@@ -318,7 +318,7 @@ Deno.test("every request gets a valid reply, and invalid ones have no effect", a
 
 Deno.test("a viewer copes with any reply", async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(anyTerm), async (answers) => {
+    fc.property(fc.array(anyTerm), async (answers) => {
       const { remote } = new TestNodes(() => answers.shift() ?? atom("ended"));
       const work = [
         async () => (await remote.open()).next(),

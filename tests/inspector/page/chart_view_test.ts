@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   headPath,
   linePath,
@@ -47,24 +47,26 @@ const isVisible = (
     end.x <= size.width + 1e-6 && end.y <= size.height + 1e-6;
 };
 
-Deno.test("a fitted drawing is completely visible, and not larger than 120%", () => {
-  fc.assert(fc.property(size, (drawing) => {
+Deno.test("a fitted drawing is completely visible, and not larger than 120%", async () => {
+  await fc.assert(fc.property(size, (drawing) => {
     const view = fitted(drawing, pane);
     assert(isVisible({ x: 0, y: 0, ...drawing }, view));
     assert(view.scale <= 1.2);
   }));
 });
 
-Deno.test("what is under the pointer stays there while it zooms", () => {
-  fc.assert(fc.property(view, point, number(0.5, 2), (view, at, factor) => {
-    const to = zoomed(view, factor, at);
-    const under = {
-      x: (at.x - view.x) / view.scale,
-      y: (at.y - view.y) / view.scale,
-    };
-    const after = seen(under, to);
-    assert(isNear(after.x, at.x) && isNear(after.y, at.y));
-  }));
+Deno.test("what is under the pointer stays there while it zooms", async () => {
+  await fc.assert(
+    fc.property(view, point, number(0.5, 2), (view, at, factor) => {
+      const to = zoomed(view, factor, at);
+      const under = {
+        x: (at.x - view.x) / view.scale,
+        y: (at.y - view.y) / view.scale,
+      };
+      const after = seen(under, to);
+      assert(isNear(after.x, at.x) && isNear(after.y, at.y));
+    }),
+  );
 });
 
 Deno.test("zooming ends somewhere, in both directions", () => {
@@ -96,8 +98,8 @@ Deno.test("a box is revealed by the smallest move, and one that is visible by no
   assert.equal(large.x, -26, "shows the start of what is too large");
 });
 
-Deno.test("a drawing cannot be moved out of sight", () => {
-  fc.assert(fc.property(view, size, (view, drawing) => {
+Deno.test("a drawing cannot be moved out of sight", async () => {
+  await fc.assert(fc.property(view, size, (view, drawing) => {
     const { x, y, scale } = keptInView(
       moved(view, { x: 9e4, y: -9e4 }),
       drawing,
@@ -131,14 +133,14 @@ Deno.test("the view follows: everything if it is readable, else the part around 
   assert.deepEqual(following(tall, pane, leaf, leaf), fitted(tall, pane));
 });
 
-Deno.test("all active states are visible after following, wherever they are", () => {
+Deno.test("all active states are visible after following, wherever they are", async () => {
   const box = fc.record({
     x: number(0, 2_900),
     y: number(0, 2_900),
     width: number(72, 100),
     height: number(34, 100),
   });
-  fc.assert(fc.property(
+  await fc.assert(fc.property(
     fc.array(box, { minLength: 1, maxLength: 4 }),
     (active) => {
       const view = following({ width: 3_000, height: 3_000 }, pane, active, []);

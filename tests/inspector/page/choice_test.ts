@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   type AnyStateMachine,
   createMachine,
@@ -65,13 +65,13 @@ for (
   });
 }
 
-Deno.test("without guards, Next lists exactly the transitions that XState takes, or warns of a conflict", () => {
+Deno.test("without guards, Next lists exactly the transitions that XState takes, or warns of a conflict", async () => {
   const region = fc.record({
     type: fc.constantFrom("go", "go.*", "*", "other"),
     target: fc.constantFrom("done", "idle", "#out", undefined),
     reenter: fc.boolean(),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(region, { minLength: 2, maxLength: 4 }), (regions) => {
       // Each action is named like the text of its transition.
       const machine = machineOf(

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type {
   MemberFacts,
   OverlayFacts,
@@ -69,17 +69,19 @@ Deno.test("members stand on the ring of their side by name, the first at the top
   assert.deepEqual(ringsOf([]), []);
 });
 
-Deno.test("all stand on their circle, and nobody on another", () => {
-  fc.assert(fc.property(fc.integer({ min: 1, max: placedMax }), (count) => {
-    const [ring] = ringsOf(manyMembers(count));
-    assert.equal(ring!.members.length, count);
-    assert.deepEqual(ring!.arcs, []);
-    const places = new Set(ring!.members.map(({ x, y }) => `${x} ${y}`));
-    assert.equal(places.size, count);
-    for (const { x, y } of ring!.members) {
-      assert(Math.abs(Math.hypot(x, y) - ring!.radius) < 0.1);
-    }
-  }));
+Deno.test("all stand on their circle, and nobody on another", async () => {
+  await fc.assert(
+    fc.property(fc.integer({ min: 1, max: placedMax }), (count) => {
+      const [ring] = ringsOf(manyMembers(count));
+      assert.equal(ring!.members.length, count);
+      assert.deepEqual(ring!.arcs, []);
+      const places = new Set(ring!.members.map(({ x, y }) => `${x} ${y}`));
+      assert.equal(places.size, count);
+      for (const { x, y } of ring!.members) {
+        assert(Math.abs(Math.hypot(x, y) - ring!.radius) < 0.1);
+      }
+    }),
+  );
 });
 
 Deno.test("many members are arcs by state, which still show the few with problems", () => {
@@ -100,9 +102,9 @@ Deno.test("many members are arcs by state, which still show the few with problem
   for (const { x } of rest) assert(x > 0, "labels at the right");
 });
 
-Deno.test("arcs follow each other around the ring without touching", () => {
+Deno.test("arcs follow each other around the ring without touching", async () => {
   const states = fc.constantFrom("reachable", "quarantine", "dropped", "odd");
-  fc.assert(fc.property(
+  await fc.assert(fc.property(
     fc.array(states, { minLength: placedMax + 1, maxLength: 300 }),
     (given) => {
       const [ring] = ringsOf(given.map((state, i) => member(`m${i}`, state)));

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { foldsOf } from "../../../src/inspector/page/recent/folds.ts";
 
 type Found = Parameters<typeof foldsOf>[0][number];
@@ -43,14 +43,14 @@ Deno.test("the event with the id that was searched for stays apart from repeats"
   assert.equal(folded(labels, "p-1"), "023 1");
 });
 
-Deno.test("folds have each event once, keep the order, and never mix results", () => {
+Deno.test("folds have each event once, keep the order, and never mix results", async () => {
   const event = fc.record({
     actor: fc.constantFrom("a", "b", "c", "d"),
     payload: fc.constantFrom("1", "2"),
     outcome: fc.constantFrom("handled", "ignored"),
   });
   const byNumber = (a: Found, b: Found): number => a.number - b.number;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(event, { maxLength: 30, size: "max" }), (given) => {
       const events = eventsOf(given), folds = foldsOf(events, "a");
       assert.deepEqual(folds.flat().sort(byNumber), events);

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { sharesOf } from "../../../src/inspector/page/list/shares.ts";
 import { scrollTo, windowOf } from "../../../src/inspector/page/list/window.ts";
 
-Deno.test("every row that can be seen is drawn, and not many more", () => {
+Deno.test("every row that can be seen is drawn, and not many more", async () => {
   const size = fc.integer({ min: 1, max: 2_000 });
-  fc.assert(fc.property(
+  await fc.assert(fc.property(
     fc.nat({ max: 100_000 }),
     fc.integer({ min: 10, max: 60 }),
     size,
@@ -39,13 +39,13 @@ Deno.test("a row far away is brought to the middle without cutting another in ha
   assert.equal(scrollTo(50, 20, 20, 0), 1_000);
 });
 
-Deno.test("lists share a column in whole rows: none is empty or too long, and no row is left over", () => {
+Deno.test("lists share a column in whole rows: none is empty or too long, and no row is left over", async () => {
   const claim = fc.record({
     rows: fc.nat({ max: 60 }),
     weight: fc.integer({ min: 1, max: 3 }),
   });
   const sum = (all: readonly number[]) => all.reduce((a, b) => a + b, 0);
-  fc.assert(fc.property(
+  await fc.assert(fc.property(
     fc.integer({ min: -3, max: 80 }),
     fc.array(claim, { maxLength: 5 }),
     (total, claims) => {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { NodeFacts } from "../../../src/inspector/watch/frame.ts";
 import {
   drawnMax,
@@ -187,13 +187,13 @@ Deno.test("of many nodes the one that is shown is drawn, and those that one worr
   assert.deepEqual(drawnOf(nodes.slice(0, 3)), nodes.slice(0, 3));
 });
 
-Deno.test("nodes stand apart and within the drawing, however many and however large", () => {
+Deno.test("nodes stand apart and within the drawing, however many and however large", async () => {
   const sizes = fc.record({
     count: fc.integer({ min: 1, max: drawnMax }),
     width: fc.integer({ min: 280, max: 1_200 }),
     height: fc.integer({ min: 180, max: 900 }),
   });
-  fc.assert(fc.property(sizes, ({ count, width, height }) => {
+  await fc.assert(fc.property(sizes, ({ count, width, height }) => {
     const nodes = Array.from({ length: count }, (_, at): MapNode => ({
       name: `n${at}`,
       isShown: at === 0,

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { setup } from "xstate";
 import { chartOf } from "../../../src/inspector/chart/chart.ts";
 import type { Frame } from "../../../src/inspector/watch/frame.ts";
@@ -265,9 +265,9 @@ Deno.test("a value that nests without end is refused, not followed", () => {
   assert.match(answer.reason, /not nested less deeply|is not JSON/);
 });
 
-Deno.test("rubbish is refused in a sentence, and never throws", () => {
+Deno.test("rubbish is refused in a sentence, and never throws", async () => {
   const saved = writeRecording(recordingOf(frames), about);
-  fc.assert(fc.property(
+  await fc.assert(fc.property(
     fc.oneof(
       fc.string(),
       fc.json(),
@@ -281,10 +281,10 @@ Deno.test("rubbish is refused in a sentence, and never throws", () => {
   ));
 });
 
-Deno.test("a file in which any value was replaced is shown or refused, and never throws", () => {
+Deno.test("a file in which any value was replaced is shown or refused, and never throws", async () => {
   const saved = writeRecording(recordingOf(frames), about);
   const places = [...saved.matchAll(/(?<=[:,[])(?:"[^"]*"|\d+|true|false)/g)];
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.constantFrom(...places),
       fc.oneof(fc.json(), fc.constantFrom('"x:0"', '"x:1"', "-1", "1e400")),

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type {
   ActorRow,
   Frame,
@@ -97,8 +97,8 @@ const lives: fc.Arbitrary<readonly Frame[]> = fc.array(
   return frames;
 });
 
-Deno.test("a moment is what its frames say one after another, wherever one comes from", () => {
-  fc.assert(
+Deno.test("a moment is what its frames say one after another, wherever one comes from", async () => {
+  await fc.assert(
     fc.property(
       lives,
       fc.array(fc.integer({ min: 900, max: 40_000 })),

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { EventRow } from "../../../src/inspector/page/actor/event_rows.ts";
 import { withRepeatsFolded } from "../../../src/inspector/page/actor/repeats.ts";
 
@@ -60,14 +60,14 @@ Deno.test("slow events, a few quick ones and crashes keep their rows", () => {
   assert.deepEqual(folded(crashes), times(20, "kick"));
 });
 
-Deno.test("folding counts each event once, and keeps the rows in order of time with keys of their own", () => {
+Deno.test("folding counts each event once, and keeps the rows in order of time with keys of their own", async () => {
   const event = fc.constantFrom(
     ...times(8, "tick", "draw"),
     "join",
     "go>off",
     "go>on",
   );
-  fc.assert(fc.property(fc.array(event, { size: "large" }), (events) => {
+  await fc.assert(fc.property(fc.array(event, { size: "large" }), (events) => {
     const rows = withRepeatsFolded(rowsOf(events));
     const moments = rows.map(({ atMs }) => atMs);
     assert.equal(

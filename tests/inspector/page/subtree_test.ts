@@ -4,7 +4,7 @@
  * @module
  */
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { createMachine, fromPromise } from "xstate";
 import { startNode } from "../../../mod.ts";
 import type { Box } from "../../../src/inspector/page/chart/drawing.ts";
@@ -177,7 +177,7 @@ Deno.test("a row's crash is marked although the lifecycle has dropped it", () =>
   assert.deepEqual([...marksOf(crashesOf(now, []), [], 6)], [["a", "crashed"]]);
 });
 
-Deno.test("after any crash or restart by hand, exactly the actors that were replaced get a new mark, which says why", () => {
+Deno.test("after any crash or restart by hand, exactly the actors that were replaced get a new mark, which says why", async () => {
   const strategies = fc.constantFrom(
     "one_for_one",
     "rest_for_one",
@@ -240,7 +240,7 @@ Deno.test("after any crash or restart by hand, exactly the actors that were repl
       }
     },
   );
-  fc.assert(rule, { numRuns: tries(150) });
+  await fc.assert(rule, { numRuns: tries(150) });
 });
 
 Deno.test("a restart is marked although the lifecycle has dropped its starts", () => {
@@ -351,7 +351,7 @@ const overlap = (a: Box, b: Box) =>
   a.x < b.x + b.width && b.x < a.x + a.width &&
   a.y < b.y + b.height && b.y < a.y + a.height;
 
-Deno.test("while only states change, no card moves, counts add up, and no fold hides an unhealthy actor", () => {
+Deno.test("while only states change, no card moves, counts add up, and no fold hides an unhealthy actor", async () => {
   const rules = fc.property(shapes, courses, panes, (shape, course, pane) => {
     const rows = rowsOf(shape);
     let top: Branch | undefined, form;
@@ -386,10 +386,10 @@ Deno.test("while only states change, no card moves, counts add up, and no fold h
       }
     }
   });
-  fc.assert(rules, { numRuns: tries(300) });
+  await fc.assert(rules, { numRuns: tries(300) });
 });
 
-Deno.test("no arrow passes behind a card", () => {
+Deno.test("no arrow passes behind a card", async () => {
   const ends = fc.array(fc.tuple(fc.nat(), fc.nat()), { minLength: 10 });
   const rule = fc.property(shapes, panes, ends, (shape, pane, ends) => {
     const top = branchOf(momentOf(...rowsOf(shape)), "root", noMarks, 0);
@@ -417,10 +417,10 @@ Deno.test("no arrow passes behind a card", () => {
       });
     }
   });
-  fc.assert(rule, { numRuns: tries(300) });
+  await fc.assert(rule, { numRuns: tries(300) });
 });
 
-Deno.test("the label of a card's messages has room to be read, within the pane", () => {
+Deno.test("the label of a card's messages has room to be read, within the pane", async () => {
   const rule = fc.property(shapes, panes, fc.nat(), (shape, pane, pick) => {
     const top = branchOf(momentOf(...rowsOf(shape)), "root", noMarks, 0);
     const form = formOf(top, pane, false), cards = cardsOf(top, form);
@@ -434,7 +434,7 @@ Deno.test("the label of a card's messages has room to be read, within the pane",
       assert(room >= 100 && left >= 0 && left + room <= pane.width, peer.key);
     }
   });
-  fc.assert(rule, { numRuns: tries(300) });
+  await fc.assert(rule, { numRuns: tries(300) });
 });
 
 Deno.test("a fold has a card for a member that is gone after its crash, and for a type with stuck actors", () => {

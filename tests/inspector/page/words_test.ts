@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { placeholder } from "../../../src/inspector/watch/json_placeholder.ts";
 import {
   entriesOf,
@@ -163,13 +163,13 @@ Deno.test("names of actors that are gone are remembered, the latest 20,000", () 
   assert.deepEqual(names.get("x:29999"), { name: "a29999", path: "a29999" });
 });
 
-Deno.test("where we are goes into the address and comes out of it again", () => {
+Deno.test("where we are goes into the address and comes out of it again", async () => {
   assert.equal(fragmentOf({ path: "a/b c" }), "#path=a/b%20c");
   const durable = "order/1+1=2/ü";
   assert.deepEqual(placeIn(fragmentOf({ durable })), { durable });
   assert.equal(fragmentOf({}), "");
   const text = fc.string({ minLength: 1, unit: "grapheme" });
-  fc.assert(fc.property(text, text, (node, path) => {
+  await fc.assert(fc.property(text, text, (node, path) => {
     assert.deepEqual(placeIn(fragmentOf({ node, path })), { node, path });
   }));
 });

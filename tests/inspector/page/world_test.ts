@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { ActorRow, Frame } from "../../../src/inspector/watch/frame.ts";
 import {
   apply,
@@ -105,7 +105,7 @@ Deno.test("rows that are each other's parents do not hang the page", () => {
   assert.equal(circle.actors.size, 2);
 });
 
-Deno.test("families always hold just the actors that there are, whatever frames come", () => {
+Deno.test("families always hold just the actors that there are, whatever frames come", async () => {
   const id = fc.integer({ min: 0, max: 12 }).map(String);
   const row = fc.tuple(id, fc.option(id, { nil: undefined }), id)
     .map(([id, parent, name]): ActorRow => rowOf(id, parent, { name }));
@@ -118,7 +118,7 @@ Deno.test("families always hold just the actors that there are, whatever frames 
     rows: fc.array(row, { maxLength: 6 }),
     gone: fc.array(id, { maxLength: 6 }),
   }).map(({ all, ...rest }) => all ? { ...rest, all } : rest);
-  fc.assert(fc.property(fc.array(frame, { maxLength: 20 }), (frames) => {
+  await fc.assert(fc.property(fc.array(frame, { maxLength: 20 }), (frames) => {
     let moment: Moment = emptyMoment;
     for (const frame of frames) moment = apply(moment, frame);
     const members = [...moment.children.values()].flat();

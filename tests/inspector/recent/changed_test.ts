@@ -4,7 +4,7 @@
  * @module
  */
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { changedOf } from "../../../src/inspector/recent/changed.ts";
 import { Secret } from "../../../src/wire/secret.ts";
 
@@ -93,7 +93,7 @@ Deno.test("a few changes among equal items are named by index, and not as a shif
   ]);
 });
 
-Deno.test("no detail pushes another change off the line", () => {
+Deno.test("no detail pushes another change off the line", async () => {
   const step = fc.tuple(fc.nat(3), fc.integer({ min: 10, max: 99 }), fc.nat(90))
     .map(([kind, length, chars]) => {
       const texts = range(length + 1).map((at) => `${at}${"x".repeat(chars)}`);
@@ -118,5 +118,5 @@ Deno.test("no detail pushes another change off the line", () => {
     }
     assert.doesNotMatch(line, /^f0: (replaced|shifted)/);
   });
-  fc.assert(property, { seed: 1, numRuns: 200 });
+  await fc.assert(property, { seed: 1, numRuns: 200 });
 });

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { innermostChanges } from "../../../src/inspector/page/actor/changes.ts";
 import { contextAt } from "../../../src/inspector/page/actor/context_at.ts";
 import { changeText } from "../../../src/inspector/page/actor/json_text.ts";
@@ -75,7 +75,7 @@ Deno.test("the page takes apart the whole lists that earlier releases have recor
   assert.deepEqual(textsOf([whole]), ["players.1.x 2 5"]);
 });
 
-Deno.test("changes lead from each context to the next, and back", () => {
+Deno.test("changes lead from each context to the next, and back", async () => {
   const entry = fc.constantFrom<unknown>(1, 2, 3, null, undefined, ann, bob, [
     1,
   ], [ann, 2]);
@@ -86,7 +86,7 @@ Deno.test("changes lead from each context to the next, and back", () => {
     set: fc.uniqueArray(fc.nat(5), { maxLength: 3 }).map((all) => new Set(all)),
     map: fc.array(fc.tuple(key, fc.nat(2))).map((all) => new Map(all)),
   }, { noNullPrototype: true });
-  fc.assert(
+  await fc.assert(
     fc.property(context, context, (before, after) => {
       const changes = changesBetween(before, after);
       fc.pre(changes.length < 20);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { createActor, createMachine, fromPromise } from "xstate";
 import type { Json } from "../../../src/inspector/watch/frame.ts";
 import {
@@ -212,7 +212,7 @@ const nasty = fc.constantFrom<() => unknown>(
   () => ({ sessionId: "x:1", send: throwing, id: Object.create(null) }),
 );
 
-Deno.test("any value becomes valid JSON of limited size", () => {
+Deno.test("any value becomes valid JSON of limited size", async () => {
   const plain = fc.anything({
     withBigInt: true,
     withDate: true,
@@ -239,7 +239,7 @@ Deno.test("any value becomes valid JSON of limited size", () => {
       new Map(makes.map(([key, value]) => [key(), value()]))
     ),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(values, (make) => {
       const text = JSON.stringify(jsonOf(make()));
       assert.equal(typeof text, "string");

@@ -16,7 +16,7 @@ import {
   type World,
 } from "rookery";
 import { type Simulation, simulation } from "rookery/sim";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { isFullRun } from "../../support/sim_scenario.ts";
 import { Run } from "./run.ts";
 import { key, multicast } from "../worlds.ts";
@@ -95,7 +95,7 @@ for (const way of ways) {
       spanMs: fc.nat(8_000),
     });
     await fc.assert(
-      fc.asyncProperty(jobs, async ({ count, spanMs }) => {
+      fc.property(jobs, async ({ count, spanMs }) => {
         const { got } = await runJob(way, {
           count,
           pauseMs: Math.floor(spanMs / count),

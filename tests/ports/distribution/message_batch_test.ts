@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { MessageBatch } from "../../../src/ports/distribution/message_batch.ts";
 
 // A receiver fails all of a frame that is too large.
-Deno.test("messages keep their order, and a frame above the lowest frame_bytes_max has only one", () => {
+Deno.test("messages keep their order, and a frame above the lowest frame_bytes_max has only one", async () => {
   const chars = fc.oneof(fc.nat(100), fc.nat(9_000), fc.nat(30_000));
-  fc.assert(fc.property(fc.array(chars), fc.boolean(), (sizes, isTls) => {
+  await fc.assert(fc.property(fc.array(chars), fc.boolean(), (sizes, isTls) => {
     const received: string[] = [];
     const batch = new MessageBatch((frame) => {
       const messages = JSON.parse(new TextDecoder().decode(frame.subarray(5)));

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   WRITE_GATHERED_BYTES,
   WriteQueue,
@@ -39,14 +39,14 @@ Deno.test("a single write is returned unchanged", () => {
   assert.equal(queue.take(), undefined);
 });
 
-Deno.test("chunks stay in order and are counted, however pushes and takes alternate", () => {
+Deno.test("chunks stay in order and are counted, however pushes and takes alternate", async () => {
   const size = fc.oneof(
     fc.integer({ min: 1, max: 200 }),
     fc.integer({ min: 16_000, max: 17_000 }),
     fc.integer({ min: 1, max: 1_200_000 }),
   );
   const step = fc.oneof(size, fc.constant("take" as const));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       const all = pattern(80_000);
       const queue = new WriteQueue();

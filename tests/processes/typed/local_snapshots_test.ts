@@ -1,6 +1,6 @@
 /** What a caller gets from an actor on its own node, and what that costs. */
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { assign, createMachine } from "xstate";
 import { Replicas } from "../../durable/replicas.ts";
 import { callsOf } from "../../support/count_calls.ts";
@@ -61,7 +61,7 @@ Deno.test("a local snapshot equals its context, and shares no object with it or 
     fc.anything({ key, withMap: true, withSet: true, withBigInt: true }),
   );
   await fc.assert(
-    fc.asyncProperty(values, async (value) => {
+    fc.property(values, async (value) => {
       for (const put of puts) {
         const own = structuredClone(value);
         const first = await put(own), second = await put(own);

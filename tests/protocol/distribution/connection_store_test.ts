@@ -4,7 +4,7 @@
  * @module
  */
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { allowed, hostOf } from "../../../src/protocol/distribution/allow.ts";
 import {
   EpmdRegistry,
@@ -44,13 +44,13 @@ Deno.test("allow: names and hosts match patterns; without any, all are allowed",
   assert.equal(hostOf("a@10.0.0.1"), "10.0.0.1");
 });
 
-Deno.test("allow: a pattern with stars matches like a regular expression, in one pass", () => {
+Deno.test("allow: a pattern with stars matches like a regular expression, in one pass", async () => {
   const short = fc.string({
     unit: fc.constantFrom("a", "b", "*"),
     maxLength: 8,
   });
   const text = fc.string({ unit: fc.constantFrom("a", "b"), maxLength: 12 });
-  fc.assert(fc.property(short, text, (pattern, name) => {
+  await fc.assert(fc.property(short, text, (pattern, name) => {
     const expected = new RegExp(`^${pattern.replaceAll("*", ".*")}$`);
     assert.equal(allowed({ nodes: [pattern] })(name), expected.test(name));
   }));

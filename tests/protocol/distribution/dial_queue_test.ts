@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { DialQueue } from "../../../src/protocol/distribution/dial_queue.ts";
 
 const nobody = () => false;
 
-Deno.test("dial queue: introducers are served in turn, however many names each has", () => {
+Deno.test("dial queue: introducers are served in turn, however many names each has", async () => {
   const sizes = fc.array(fc.integer({ min: 1, max: 50 }), {
     minLength: 1,
     maxLength: 8,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(sizes, fc.integer({ min: 1, max: 5 }), (sizes, dialsMax) => {
       const queue = new DialQueue({
         dialsMax,

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { backoffMsMax } from "../../../src/protocol/general/backoff.ts";
 import {
   dialsMax,
@@ -211,7 +211,7 @@ Deno.test("dialing: a kept node is missing from a failure until it is connected,
   assert.ok(dialing.isIncomplete);
 });
 
-Deno.test("dialing: random operations never exceed the limit, and never dial a node twice", () => {
+Deno.test("dialing: random operations never exceed the limit, and never dial a node twice", async () => {
   const step = fc.tuple(
     fc.constantFrom(
       ...["want", "keep", "discover", "take", "fail", "up", "lost", "yield"],
@@ -219,7 +219,7 @@ Deno.test("dialing: random operations never exceed the limit, and never dial a n
     ),
     fc.nat(30),
   );
-  fc.assert(fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
+  await fc.assert(fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
     const dialing = fresh();
     const out = new Set<string>();
     let nowMs = 0;

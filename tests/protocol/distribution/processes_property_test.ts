@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Atom } from "../../../src/wire/etf/mod.ts";
 import { JoinedNetwork, type Scribe } from "./joined_registries.ts";
 import { pair, ProcessModel } from "./process_model.ts";
@@ -133,8 +133,8 @@ function watchesAgree(scribes: readonly Scribe[]): void {
   assert.deepEqual(ends.by.sort(), ends.of.sort());
 }
 
-Deno.test("links and monitors on three nodes behave as in the model", () => {
-  fc.assert(
+Deno.test("links and monitors on three nodes behave as in the model", async () => {
+  await fc.assert(
     fc.property(
       fc.array(stepOf(processes), { maxLength: 60, size: "max" }),
       (steps) => {
@@ -162,12 +162,12 @@ Deno.test("links and monitors on three nodes behave as in the model", () => {
   );
 });
 
-Deno.test("both sides agree on links and monitors, however messages cross", () => {
+Deno.test("both sides agree on links and monitors, however messages cross", async () => {
   const delivery = fc.record({
     does: fc.constant("deliver" as const),
     which: fc.nat(),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(fc.oneof(stepOf(4), delivery), {
         maxLength: 120,
@@ -202,10 +202,10 @@ Deno.test("both sides agree on links and monitors, however messages cross", () =
   );
 });
 
-Deno.test("both ends agree on a link, however its creation and removal cross", () => {
+Deno.test("both ends agree on a link, however its creation and removal cross", async () => {
   const verb = fc.constantFrom(...["link", "unlink", "deliver"] as const);
   const one = fc.record({ verb, at: fc.nat(1) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(one, { maxLength: 40, size: "max" }), (steps) => {
       const { network, scribes } = start();
       const ends = [scribes[0]!, scribes[1]!];

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   type Rivals,
   type Verdict,
@@ -62,8 +62,8 @@ for (const [name, claimed, rivals, verdict] of table) {
   });
 }
 
-Deno.test("simultaneous connects: exactly one of two attempts continues", () => {
-  fc.assert(fc.property(fc.string(), fc.string(), (x, y) => {
+Deno.test("simultaneous connects: exactly one of two attempts continues", async () => {
+  await fc.assert(fc.property(fc.string(), fc.string(), (x, y) => {
     fc.pre(x !== y);
     const seenBy = (own: string, other: string) =>
       verdictOn(claim(other), {

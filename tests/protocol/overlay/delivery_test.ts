@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Answers } from "../../../src/protocol/overlay/answers.ts";
 import { OverlayState } from "../../../src/protocol/overlay/state.ts";
 import { Reactions } from "../../../src/protocol/overlay/reactions.ts";
@@ -36,11 +36,11 @@ Deno.test("a sender that fills the memory leaves room for others", () => {
   assert.equal(it.note("busy again", 1, "busy"), "refused");
 });
 
-Deno.test("an envelope is never new twice while copies of it arrive", () => {
+Deno.test("an envelope is never new twice while copies of it arrive", async () => {
   const copies = fc.array(fc.tuple(fc.nat(30), fc.nat(5_000)), {
     maxLength: 300,
   });
-  fc.assert(fc.property(copies, (steps) => {
+  await fc.assert(fc.property(copies, (steps) => {
     const it = new Seen(8);
     const isNew = new Map<number, number>();
     let nowMs = 0;

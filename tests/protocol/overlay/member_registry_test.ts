@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { AckRows, takeRows } from "../../../src/protocol/overlay/ack_rows.ts";
 import { reportersMax } from "../../../src/protocol/overlay/reported_heartbeats.ts";
 import { MemberRegistry } from "../../../src/protocol/overlay/member_registry.ts";
@@ -331,8 +331,8 @@ Deno.test("rows and their version change only with their content", () => {
   assert.deepEqual(names, ["b"]);
 });
 
-Deno.test("a requester receives all rows within the expected number of rounds", () => {
-  fc.assert(fc.property(
+Deno.test("a requester receives all rows within the expected number of rounds", async () => {
+  await fc.assert(fc.property(
     fc.integer({ min: 0, max: 50 }),
     fc.integer({ min: 1, max: 60 }),
     (count, fits) => {
@@ -349,7 +349,7 @@ Deno.test("a requester receives all rows within the expected number of rounds", 
   ));
 });
 
-Deno.test("a reported heartbeat is never in the future and never replaces a newer one", () => {
+Deno.test("a reported heartbeat is never in the future and never replaces a newer one", async () => {
   const step = fc.record({
     reporter: fc.constantFrom("us2", "x", "y"),
     clock: fc.integer({ min: 0, max: 100 }),
@@ -357,7 +357,7 @@ Deno.test("a reported heartbeat is never in the future and never replaces a newe
     waitMs: fc.integer({ min: 0, max: 3_000 }),
     isAlive: fc.boolean(),
   });
-  fc.assert(fc.property(fc.array(step), (steps) => {
+  await fc.assert(fc.property(fc.array(step), (steps) => {
     const it = registry();
     let nowMs = t0;
     let before = -Infinity;

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { createActor, createMachine } from "xstate";
 import {
   spellingWarning,
@@ -21,8 +21,8 @@ const descriptor = fc.oneof(
 const matches = (given: string, type: string) =>
   wants(new Set([subscriptionOf(given)]), type);
 
-Deno.test("a pattern matches what it matches in XState", () => {
-  fc.assert(fc.property(descriptor, type, (given, type) => {
+Deno.test("a pattern matches what it matches in XState", async () => {
+  await fc.assert(fc.property(descriptor, type, (given, type) => {
     const machine = createMachine({ on: { [given]: { actions: () => {} } } });
     assert.equal(
       matches(given, type),
@@ -38,21 +38,23 @@ Deno.test("no wildcard matches events about members, or reserved types", () => {
   }
 });
 
-Deno.test("the index finds each matching subscriber after any change", () => {
+Deno.test("the index finds each matching subscriber after any change", async () => {
   const change = fc.tuple(fc.boolean(), descriptor, fc.nat(2), type);
-  fc.assert(fc.property(fc.array(change, { size: "medium" }), (changes) => {
-    const index = new SubscriberIndex<number>();
-    const model = [0, 1, 2].map(() => new Set<string>());
-    for (const [adds, given, who, type] of changes) {
-      const method = adds ? "add" : "delete";
-      index[method](subscriptionOf(given), who);
-      model[who]![method](subscriptionOf(given));
-      assert.deepEqual(
-        [...index.of(type)].sort(),
-        [0, 1, 2].filter((n) => wants(model[n]!, type)),
-      );
-    }
-  }));
+  await fc.assert(
+    fc.property(fc.array(change, { size: "medium" }), (changes) => {
+      const index = new SubscriberIndex<number>();
+      const model = [0, 1, 2].map(() => new Set<string>());
+      for (const [adds, given, who, type] of changes) {
+        const method = adds ? "add" : "delete";
+        index[method](subscriptionOf(given), who);
+        model[who]![method](subscriptionOf(given));
+        assert.deepEqual(
+          [...index.of(type)].sort(),
+          [0, 1, 2].filter((n) => wants(model[n]!, type)),
+        );
+      }
+    }),
+  );
 });
 
 Deno.test("patterns of other systems get our spelling", () => {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Redelivery } from "../../../src/protocol/overlay/redelivery.ts";
 import {
   OwnPages,
@@ -54,7 +54,7 @@ function connected() {
   return { frames, got, dropped, sender, receiver, stream, deliver };
 }
 
-Deno.test("whatever happens to frames, events arrive once and in order, or both sides report their loss", () => {
+Deno.test("whatever happens to frames, events arrive once and in order, or both sides report their loss", async () => {
   const action = fc.constantFrom(
     "publish",
     "wait",
@@ -68,7 +68,7 @@ Deno.test("whatever happens to frames, events arrive once and in order, or both 
     size: "large",
     maxLength: 120,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (actions) => {
       const { frames, got, dropped, sender, receiver, stream, deliver } =
         connected();
@@ -146,7 +146,7 @@ Deno.test("a window grows only while it is the limit and no queue forms, and shr
   assert.equal(window.size, 512);
 });
 
-Deno.test("a complete copy of pages has exactly the subscriptions, however pages were lost and reordered", () => {
+Deno.test("a complete copy of pages has exactly the subscriptions, however pages were lost and reordered", async () => {
   const steps = fc.array(
     fc.tuple(
       fc.constantFrom("add", "add", "remove", "deliver", "request"),
@@ -154,7 +154,7 @@ Deno.test("a complete copy of pages has exactly the subscriptions, however pages
     ),
     { size: "large", maxLength: 200 },
   );
-  fc.assert(fc.property(steps, (actions) => {
+  await fc.assert(fc.property(steps, (actions) => {
     const pages = new OwnPages();
     const copy = new PagesCopy();
     const sent: PageFrame[] = [];

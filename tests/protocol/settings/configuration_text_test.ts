@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   depthMax,
   readText,
@@ -14,8 +14,8 @@ function problemsOf(text: string): readonly string[] {
   );
 }
 
-Deno.test("any JSON is read as JSON.parse does", () => {
-  fc.assert(fc.property(fc.jsonValue(), fc.nat(4), (value, indent) => {
+Deno.test("any JSON is read as JSON.parse does", async () => {
+  await fc.assert(fc.property(fc.jsonValue(), fc.nat(4), (value, indent) => {
     const read = readText(JSON.stringify(value, null, indent));
     assert(read.ok);
     assert.deepEqual(read.value.value, JSON.parse(JSON.stringify(value)));
@@ -75,7 +75,7 @@ Deno.test("the length is limited", () => {
   assert.match(problemsOf(long)[0]!, /^1:1 the file is longer than/);
 });
 
-Deno.test("no text causes an exception or too many problems, or is quoted", () => {
+Deno.test("no text causes an exception or too many problems, or is quoted", async () => {
   const characters = fc.constantFrom(
     ...'{}[]",:/*\\ \n\r\t0e-.tfnu\u0000\u2028é'.split(""),
   );
@@ -84,7 +84,7 @@ Deno.test("no text causes an exception or too many problems, or is quoted", () =
     fc.string({ maxLength: 200 }),
     fc.jsonValue().map((value) => JSON.stringify(value).slice(0, -1)),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(text, (given) => {
       const read = readText(`horse${given}`);
       assert(!read.ok);

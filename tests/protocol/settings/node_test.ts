@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Secret } from "../../../src/wire/secret.ts";
 import {
   resolveSettings,
@@ -335,7 +335,7 @@ for (const [when, settings] of around) {
   });
 }
 
-Deno.test("any value is accepted as settings or refused with a SettingsError", () => {
+Deno.test("any value is accepted as settings or refused with a SettingsError", async () => {
   const anything = fc.anything({
     withBigInt: true,
     withDate: true,
@@ -350,7 +350,7 @@ Deno.test("any value is accepted as settings or refused with a SettingsError", (
       fc.record({ port: anything, secret: anything }, { requiredKeys: [] }),
     ),
   }, { requiredKeys: [] });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(anything, fc.jsonValue(), keyed), (given) => {
       try {
         resolveSettings(given);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   addressesMax,
   Admission,
@@ -109,8 +109,8 @@ const step = fc.record({
   does: fc.constantFrom("hear", "hear", "hear", "release", "tidy"),
 });
 
-Deno.test("no order of events exceeds a limit or removes a name", () => {
-  fc.assert(
+Deno.test("no order of events exceeds a limit or removes a name", async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
       const admission = new Admission(limits);
       const held = new Map<string, string>();
@@ -146,9 +146,9 @@ Deno.test("no order of events exceeds a limit or removes a name", () => {
   );
 });
 
-Deno.test("a flood of names from one address doesn't keep other addresses out", () => {
+Deno.test("a flood of names from one address doesn't keep other addresses out", async () => {
   const roomy = { ...limits, peersMax: 100 };
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(fc.tuple(fc.string(), fc.nat(5_000)), { maxLength: 300 }),
       (flood) => {

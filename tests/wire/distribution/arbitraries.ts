@@ -1,5 +1,5 @@
 /** Any message that can be sent. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { OutgoingMessage } from "../../../src/wire/distribution/mod.ts";
 import { Pid, Reference, type Term } from "../../../src/wire/etf/mod.ts";
 import { anyTerm } from "../etf/terms.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   decodeAliveAnswer,
   decodeEpmdRequest,
@@ -88,8 +88,8 @@ Deno.test("answers equal those of Erlang's EPMD, byte for byte", () => {
   }
 });
 
-Deno.test("requests and answers survive encoding and decoding", () => {
-  fc.assert(fc.property(node, name, (node, name) => {
+Deno.test("requests and answers survive encoding and decoding", async () => {
+  await fc.assert(fc.property(node, name, (node, name) => {
     const alive = { type: "alive", ...node } as const;
     const please = { type: "port_please", name } as const;
     for (const request of [alive, please]) {
@@ -104,7 +104,7 @@ Deno.test("requests and answers survive encoding and decoding", () => {
     fc.record({ name, port }, { noNullPrototype: true }),
     { maxLength: 20 },
   );
-  fc.assert(fc.property(entries, (entries) => {
+  await fc.assert(fc.property(entries, (entries) => {
     const answer = encodeEpmdAnswer({ type: "names", entries });
     assert.deepEqual(value(decodeNamesAnswer(answer)).entries, entries);
   }));

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   decodeMessage,
   encodeMessage,
@@ -21,13 +21,13 @@ import { fragmentsOf } from "./split_frames.ts";
 const form: MessageForm = { hasHeader: true, hasExitPayload: true };
 const to = new Pid("a@b", 1, 2, 3);
 
-Deno.test("interleaved fragments are assembled to the original messages", () => {
+Deno.test("interleaved fragments are assembled to the original messages", async () => {
   const sizes = fc.array(fc.nat({ max: 40_000 }), {
     minLength: 1,
     maxLength: 5,
   });
-  const order = fc.infiniteStream(fc.nat({ max: 4 }));
-  fc.assert(fc.property(sizes, order, (sizes, order) => {
+  const order = fc.iterator(fc.nat({ max: 4 }), { minLength: Infinity });
+  await fc.assert(fc.property(sizes, order, (sizes, order) => {
     const messages = sizes.map(messageOf);
     const queues = messages.map((message, i) => [
       ...fragmentsOf(
@@ -39,7 +39,7 @@ Deno.test("interleaved fragments are assembled to the original messages", () => 
     const reassembly = new Reassembly();
     const arrived: unknown[] = [];
     while (queues.some((queue) => queue.length > 0)) {
-      const frame = queues[order.next().value % queues.length]!.shift();
+      const frame = queues[order.next().value! % queues.length]!.shift();
       if (frame === undefined) continue;
       const body = wholeBody(reassembly, frame);
       if (body === undefined) continue;
@@ -55,11 +55,11 @@ Deno.test("interleaved fragments are assembled to the original messages", () => 
   }));
 });
 
-Deno.test("fragments are assembled from pieces, wherever the stream is split", () => {
+Deno.test("fragments are assembled from pieces, wherever the stream is split", async () => {
   const cuts = fc.array(fc.integer({ min: 1, max: 20_000 }), { minLength: 1 });
   // Data must not be mistaken for the beginning of a frame.
   const fills = fc.constantFrom(0, 69, 82, 112, 131);
-  fc.assert(
+  await fc.assert(
     fc.property(cuts, fills, (cuts, fill) => {
       const message = { ...messageOf(0), message: new Uint8Array(50_000) };
       message.message.fill(fill);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   framed,
   FrameReader,
@@ -10,10 +10,10 @@ import { concat } from "../../../src/wire/bytes.ts";
 const short = { prefixBytes: 2, bytesMax: 0xffff } as const;
 const long = { prefixBytes: 4, bytesMax: 32 * 1024 * 1024 } as const;
 
-Deno.test("frames are read as they were written, wherever the stream is split", () => {
+Deno.test("frames are read as they were written, wherever the stream is split", async () => {
   const bodies = fc.array(fc.uint8Array({ maxLength: 300 }), { maxLength: 12 });
   const cuts = fc.array(fc.integer({ min: 1, max: 400 }), { minLength: 1 });
-  fc.assert(fc.property(bodies, bodies, cuts, (first, then, cuts) => {
+  await fc.assert(fc.property(bodies, bodies, cuts, (first, then, cuts) => {
     const stream = concat(
       ...first.map((body) => framed(body, 2)),
       ...then.map(frame32),

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   decodeMessage,
   encodeMessage,
@@ -114,9 +114,9 @@ Deno.test("the form of a connection determines the control message", () => {
   }
 });
 
-Deno.test("every message survives encoding and decoding, in every form", () => {
+Deno.test("every message survives encoding and decoding, in every form", async () => {
   const form = fc.constantFrom(...forms);
-  fc.assert(
+  await fc.assert(
     fc.property(anyMessage, form, (message, form) => {
       const frame = encodeMessage(message, form);
       const { byteOffset, length } = frame;
@@ -161,10 +161,10 @@ Deno.test("an incomplete message is refused", () => {
   }
 });
 
-Deno.test("random frames never throw", () => {
+Deno.test("random frames never throw", async () => {
   const begin = fc.constantFrom([], [112, 131], [131, 68, 0], [112, 131, 104]);
   const rest = fc.uint8Array({ maxLength: 60 });
-  fc.assert(
+  await fc.assert(
     fc.property(begin, rest, (begin, rest) => {
       refusalOf(decodeMessage(Uint8Array.of(...begin, ...rest)));
     }),

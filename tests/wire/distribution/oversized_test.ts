@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { framed, FrameReader } from "../../../src/wire/distribution/mod.ts";
 
-Deno.test("a reader cuts large frames and keeps the others, however the stream is split", () => {
-  fc.assert(
+Deno.test("a reader cuts large frames and keeps the others, however the stream is split", async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.uint8Array({ maxLength: 40, size: "max" })),
       fc.integer({ min: 1, max: 90 }),

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { concat } from "../../../src/wire/bytes.ts";
 import {
   atom,
@@ -40,11 +40,11 @@ const rows = [
 ];
 const keys = rows.flatMap((row, i) => row.map((text) => [i, text] as const));
 
-Deno.test("equal keys in a map are refused, whatever their form and the maps before it", () => {
+Deno.test("equal keys in a map are refused, whatever their form and the maps before it", async () => {
   const key = fc.constantFrom(...keys);
   const maps = fc.array(fc.array(key, { maxLength: 20 }), { maxLength: 5 });
   let refused = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(maps, fc.boolean(), (maps, repeats) => {
       // The keys of the first map are a prefix of all others, as in a list of records.
       const [first = []] = maps;

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   decodeTerm,
   encodeTerm,
@@ -17,8 +17,8 @@ import { assertBounded } from "../bounded.ts";
 import { hostilePlain } from "../vectors.ts";
 import { anyTerm, bytesOf, samples } from "./terms.ts";
 
-Deno.test("any term survives encoding and decoding", () => {
-  fc.assert(
+Deno.test("any term survives encoding and decoding", async () => {
+  await fc.assert(
     fc.property(anyTerm, (term) => {
       const decoded = decodeTerm(encodeTerm(term));
       assert(decoded.ok);
@@ -30,8 +30,8 @@ Deno.test("any term survives encoding and decoding", () => {
   );
 });
 
-Deno.test("any term survives compression", () => {
-  fc.assert(
+Deno.test("any term survives compression", async () => {
+  await fc.assert(
     fc.property(anyTerm, (term) => {
       const decoded = decodeTerm(encodeTerm([term, term], { compressed: 1 }));
       assert.deepEqual(decoded, { ok: true, value: [term, term] });
@@ -40,8 +40,8 @@ Deno.test("any term survives compression", () => {
   );
 });
 
-Deno.test("two terms are equal if their keys are, and only if they decode to the same", () => {
-  fc.assert(
+Deno.test("two terms are equal if their keys are, and only if they decode to the same", async () => {
+  await fc.assert(
     fc.property(anyTerm, anyTerm, (a, b) => {
       assert.equal(equals(a, b), termKey(a) === termKey(b));
       assert(equals(toTerm(a), a));
@@ -50,8 +50,8 @@ Deno.test("two terms are equal if their keys are, and only if they decode to the
   );
 });
 
-Deno.test("any term is formatted as one line within the limit", () => {
-  fc.assert(
+Deno.test("any term is formatted as one line within the limit", async () => {
+  await fc.assert(
     fc.property(anyTerm, fc.nat({ max: 60 }), (term, charsMax) => {
       const printed = format(term, charsMax);
       assert(printed.length <= charsMax + 1, printed);
@@ -79,10 +79,12 @@ function mutilate(bytes: Uint8Array, random: Iterator<number, never>) {
   return draw(4) === 0 ? copy.subarray(0, draw(copy.length)) : copy;
 }
 
-Deno.test("damaged terms never throw, and stay within the limits", () => {
+Deno.test("damaged terms never throw, and stay within the limits", async () => {
   const originals = [
     ...Object.values(samples).map((text) => bytesOf(`<83>${text}`)),
-    ...fc.sample(anyTerm, { seed: 5, numRuns: 100 }).map((t) => encodeTerm(t)),
+    ...(await fc.sample(anyTerm, { seed: 5, numRuns: 100 })).map((t) =>
+      encodeTerm(t)
+    ),
   ];
   const random = randomIntegers(6);
   for (let i = 0; i < 15_000; i++) {

@@ -1,5 +1,5 @@
 /** Terms for tests: one of each kind and format, and random ones. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   Atom,
   BitString,

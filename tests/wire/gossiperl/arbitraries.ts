@@ -1,5 +1,5 @@
 /** Generates any digest that can be encoded. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type {
   DigestMember,
   DigestSubscription,

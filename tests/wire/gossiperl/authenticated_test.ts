@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Aes256Gcm } from "../../../src/wire/aes_gcm.ts";
 import {
   authenticatedCodec,
@@ -26,10 +26,10 @@ const message: Outgoing = {
 const k1 = { id: "k1", aead: new Aes256Gcm("first") };
 const k2 = { id: "k2", aead: new Aes256Gcm("second") };
 
-Deno.test("any digest survives encryption and decryption, once", () => {
+Deno.test("any digest survives encryption and decryption, once", async () => {
   const alice = node();
   const bob = node();
-  fc.assert(
+  await fc.assert(
     fc.property(digest, (digest) => {
       const datagram = alice.seal({ type: "digest", id, digest });
       const opened = bob.open(datagram);
@@ -68,7 +68,7 @@ Deno.test("the counter increases by one with each datagram", () => {
   }
 });
 
-Deno.test("a changed datagram is refused", () => {
+Deno.test("a changed datagram is refused", async () => {
   const datagram = new Uint8Array(node().seal(message));
   for (let at = 0; at < datagram.length; at++) {
     for (let bit = 0; bit < 8; bit++) {
@@ -76,7 +76,7 @@ Deno.test("a changed datagram is refused", () => {
       assert(!node().open(altered).ok, `byte ${at}, bit ${bit}`);
     }
   }
-  fc.assert(
+  await fc.assert(
     fc.property(mutation, (mutilate) => {
       const altered = mutilate(datagram);
       const same = altered.toHex() === datagram.toHex();
@@ -86,9 +86,9 @@ Deno.test("a changed datagram is refused", () => {
   );
 });
 
-Deno.test("random bytes are refused", () => {
+Deno.test("random bytes are refused", async () => {
   const bob = node();
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 120 }), (bytes) => {
       assert.equal(codeOf(bob.open(bytes)), "not_authenticated");
       const framed = new Uint8Array([0x52, 0x4b, 1, ...bytes]);

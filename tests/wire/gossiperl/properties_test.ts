@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Aes256Cbc } from "../../../src/wire/aes_cbc.ts";
 import {
   decodePayload,
@@ -19,10 +19,10 @@ import { revealed } from "./vectors.ts";
 const id = "0a8e8c57-e5c5-4536-841a-0471fe8f5f36";
 
 for (const type of digestTypes) {
-  Deno.test(`any ${type} survives encryption and decryption`, () => {
+  Deno.test(`any ${type} survives encryption and decryption`, async () => {
     const cipher = new Aes256Cbc("key", { bytes: (n) => new Uint8Array(n) });
     const codec = digestCodec({ cipher });
-    fc.assert(
+    await fc.assert(
       fc.property(digestOf(type), (digest) => {
         const sealed = codec.seal({ type: "digest", id, digest });
         const opened = codec.open(sealed);
@@ -38,8 +38,8 @@ for (const type of digestTypes) {
   });
 }
 
-Deno.test("a payload's fields may have any order and include unknown ones of any type", () => {
-  fc.assert(
+Deno.test("a payload's fields may have any order and include unknown ones of any type", async () => {
+  await fc.assert(
     fc.property(
       digest.chain((digest) =>
         fc.tuple(
@@ -63,8 +63,8 @@ Deno.test("a payload's fields may have any order and include unknown ones of any
   );
 });
 
-Deno.test("a digest with a missing or duplicate field is refused", () => {
-  fc.assert(
+Deno.test("a digest with a missing or duplicate field is refused", async () => {
+  await fc.assert(
     fc.property(digest, fc.nat(), (digest, pick) => {
       const fields = fieldsOf(payloadOf(digest));
       const at = pick % fields.length;
@@ -85,11 +85,11 @@ Deno.test("a digest with a missing or duplicate field is refused", () => {
   );
 });
 
-Deno.test("a damaged digest is refused, or decoded to one that can be encoded", () => {
+Deno.test("a damaged digest is refused, or decoded to one that can be encoded", async () => {
   const coder = new MessageCoder();
   let accepted = 0;
   let refused = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(
       digest,
       fc.array(mutation, { minLength: 1, maxLength: 3 }),
@@ -124,9 +124,9 @@ Deno.test("a damaged digest is refused, or decoded to one that can be encoded", 
   assert(accepted > 100 && refused > 1_000, `${accepted} to ${refused}`);
 });
 
-Deno.test("any bytes are refused or decoded, at a cost within their size", () => {
+Deno.test("any bytes are refused or decoded, at a cost within their size", async () => {
   const coder = new MessageCoder();
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => {
       inLinearTime(bytes, () => coder.decode(bytes));
       for (const type of digestTypes) {

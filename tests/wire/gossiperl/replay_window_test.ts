@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   ReplayGuard,
   ReplayWindow,
@@ -7,12 +7,12 @@ import {
   WINDOW_COUNTERS,
 } from "../../../src/wire/gossiperl/mod.ts";
 
-Deno.test("each counter is accepted once in any order, and none from before the window", () => {
+Deno.test("each counter is accepted once in any order, and none from before the window", async () => {
   const step = fc.oneof(
     { weight: 5, arbitrary: fc.integer({ min: -1_100, max: 40 }) },
     fc.integer({ min: 0, max: 3_000 }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.nat(5_000),
       fc.array(step, { maxLength: 200 }),

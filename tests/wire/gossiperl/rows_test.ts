@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   authenticatedCodec,
   decodePayload,
@@ -28,8 +28,8 @@ const codecs = [
   }),
 ];
 
-Deno.test("an ack from cached rows equals the ack of its members", () => {
-  fc.assert(
+Deno.test("an ack from cached rows equals the ack of its members", async () => {
+  await fc.assert(
     fc.property(fc.array(member, { maxLength: 6 }), (membership) => {
       const head = { name: "node-1", replyId: id, heartbeat: 7 };
       const rows = encodeRows(membership.map(encodeMember));
@@ -48,8 +48,8 @@ Deno.test("an ack from cached rows equals the ack of its members", () => {
   );
 });
 
-Deno.test("subscriptions from cached rows equal the encoded list", () => {
-  fc.assert(
+Deno.test("subscriptions from cached rows equal the encoded list", async () => {
+  await fc.assert(
     fc.property(fc.array(subscription, { maxLength: 6 }), (subscriptions) => {
       const head = { name: "node-1", replyId: id, heartbeat: 7 };
       const rows = encodeRows(subscriptions.map(encodeSubscription));
@@ -68,7 +68,7 @@ Deno.test("subscriptions from cached rows equal the encoded list", () => {
   );
 });
 
-Deno.test("the computed number of rows fits into the budget, and one more doesn't", () => {
+Deno.test("the computed number of rows fits into the budget, and one more doesn't", async () => {
   const head = fc.record({
     name: fc.string({ minLength: 1, maxLength: 60 }),
     replyId: fc.string({ minLength: 1, maxLength: 36 }),
@@ -79,7 +79,7 @@ Deno.test("the computed number of rows fits into the budget, and one more doesn'
   );
   const members = fc.array(member, { minLength: 40, maxLength: 40 });
   for (const codec of codecs) {
-    fc.assert(
+    await fc.assert(
       fc.property(head, budget, members, fc.nat(39), (...args) => {
         const [head, budget, members, start] = args;
         const rows = members.map(encodeMember);

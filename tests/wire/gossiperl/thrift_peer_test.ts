@@ -1,7 +1,7 @@
 /** Compares the codec with Apache Thrift's own library, in both directions. */
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import thrift from "thrift";
 import {
   decodePayload,
@@ -67,8 +67,8 @@ const structs: Readonly<Record<KnownDigest["type"], readonly FieldSpec[]>> = {
 };
 
 for (const type of digestTypes) {
-  Deno.test(`Apache Thrift decodes our ${type}, and we decode its own`, () => {
-    fc.assert(
+  Deno.test(`Apache Thrift decodes our ${type}, and we decode its own`, async () => {
+    await fc.assert(
       fc.property(digestOf(type), (digest) => {
         const ours = encode(digest);
         const values = asInVectors(digest) as Values;

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   BatchWriter,
   countedId,
@@ -55,25 +55,27 @@ function resealed(bytes: Uint8Array) {
   return bytes;
 }
 
-Deno.test("a trailer has the predicted size, and is read back before any padding", () => {
-  fc.assert(fc.property(anyTrailer, fc.uint8Array(), (trailer, padding) => {
-    const bytes = encode(trailer);
-    assert.equal(
-      bytes.length,
-      trailer.frames.reduce(
-        (sum, frame) => sum + frameBytes(frame),
-        TRAILER_BYTES,
-      ),
-    );
-    assert.deepEqual(
-      readTrailer(Uint8Array.from([9, ...bytes, ...padding]), 1),
-      structuredClone(trailer),
-    );
-  }));
+Deno.test("a trailer has the predicted size, and is read back before any padding", async () => {
+  await fc.assert(
+    fc.property(anyTrailer, fc.uint8Array(), (trailer, padding) => {
+      const bytes = encode(trailer);
+      assert.equal(
+        bytes.length,
+        trailer.frames.reduce(
+          (sum, frame) => sum + frameBytes(frame),
+          TRAILER_BYTES,
+        ),
+      );
+      assert.deepEqual(
+        readTrailer(Uint8Array.from([9, ...bytes, ...padding]), 1),
+        structuredClone(trailer),
+      );
+    }),
+  );
 });
 
-Deno.test("a trailer with a changed byte, or a truncated one, counts as padding", () => {
-  fc.assert(
+Deno.test("a trailer with a changed byte, or a truncated one, counts as padding", async () => {
+  await fc.assert(
     fc.property(
       anyTrailer,
       fc.nat(),
@@ -91,12 +93,12 @@ Deno.test("a trailer with a changed byte, or a truncated one, counts as padding"
   );
 });
 
-Deno.test("forged frames never throw, and decode to no more than their bytes", () => {
+Deno.test("forged frames never throw, and decode to no more than their bytes", async () => {
   const changes = fc.array(fc.tuple(fc.nat(), fc.nat(255)), {
     minLength: 1,
     maxLength: 4,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(anyTrailer, changes, (trailer, changed) => {
       const bytes = encode(trailer);
       for (const [at, byte] of changed) {

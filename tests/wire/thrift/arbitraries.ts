@@ -1,5 +1,5 @@
 /** Generates any valid Thrift bytes. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ThriftType } from "../../../src/wire/thrift/types.ts";
 
 interface Value {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   decodeFields,
   encodeFields,
@@ -40,8 +40,8 @@ const fields = fc.uniqueArray(
   { selector: ({ id }) => id, maxLength: 6 },
 );
 
-Deno.test("any fields survive encoding and decoding", () => {
-  fc.assert(
+Deno.test("any fields survive encoding and decoding", async () => {
+  await fc.assert(
     fc.property(fields, (fields) => {
       const decoded = decodeFields(encodeFields(fields));
       assert(decoded.ok);
@@ -70,8 +70,8 @@ Deno.test("strings that aren't UTF-8 are decoded as bytes, and encoded unchanged
   assert(asText.ok && asText.value[0]?.type === "string");
 });
 
-Deno.test("fields of other types are skipped", () => {
-  fc.assert(
+Deno.test("fields of other types are skipped", async () => {
+  await fc.assert(
     fc.property(fields, anyField({ min: 0, max: 9 }), (fields, other) => {
       const known = fields.map((field) => ({ ...field, id: field.id | 16 }));
       const ids = new Set(known.map(({ id }) => id));
@@ -86,8 +86,8 @@ Deno.test("fields of other types are skipped", () => {
   );
 });
 
-Deno.test("any bytes are refused or decoded, at a cost within their size", () => {
-  fc.assert(
+Deno.test("any bytes are refused or decoded, at a cost within their size", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
       inLinearTime(bytes, () => decodeFields(bytes));
     }),

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ThriftReader } from "../../../src/wire/thrift/reader.ts";
 import { DEPTH_MAX, ThriftType } from "../../../src/wire/thrift/types.ts";
 import { ThriftWriter } from "../../../src/wire/thrift/writer.ts";
 import { inLinearTime, readsOf } from "../gossiperl/bounded.ts";
 import { anyValue } from "./arbitraries.ts";
 
-Deno.test("a value of any type is skipped to its last byte", () => {
-  fc.assert(
+Deno.test("a value of any type is skipped to its last byte", async () => {
+  await fc.assert(
     fc.property(anyValue, ({ type, bytes }) => {
       const reader = new ThriftReader(new Uint8Array([...bytes, 1, 2, 3]));
       inLinearTime(reader.bytes, () => reader.skip(type));
@@ -18,8 +18,8 @@ Deno.test("a value of any type is skipped to its last byte", () => {
   );
 });
 
-Deno.test("any truncated value is an error", () => {
-  fc.assert(
+Deno.test("any truncated value is an error", async () => {
+  await fc.assert(
     fc.property(anyValue, fc.nat(), ({ type, bytes }, cut) => {
       const reader = new ThriftReader(
         new Uint8Array(bytes.slice(0, cut % bytes.length)),
@@ -96,13 +96,13 @@ Deno.test("an empty list may have any element type, others only the expected one
   assert.deepEqual(read(2, 0, 0, 0, 1, 1), [0, "wrong_type"]);
 });
 
-Deno.test("64-bit integers are numbers as far as those are exact, both ways", () => {
+Deno.test("64-bit integers are numbers as far as those are exact, both ways", async () => {
   const { MAX_SAFE_INTEGER: most } = Number;
   const ints = fc.oneof(
     fc.maxSafeInteger(),
     fc.constantFrom(most, -most, 0, -1),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(ints, (value) => {
       const writer = new ThriftWriter();
       writer.safeI64(value);

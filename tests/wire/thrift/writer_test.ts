@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ByteWriter } from "../../../src/wire/writer.ts";
 
-Deno.test("texts of any length are written as UTF-8", () => {
-  fc.assert(
+Deno.test("texts of any length are written as UTF-8", async () => {
+  await fc.assert(
     fc.property(
       fc.string({ unit: "binary", maxLength: 100 }),
       fc.string({ maxLength: 100 }),

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Converter } from "../../../src/wire/values/converter.ts";
 import {
   ADDED_REPLY,
@@ -30,14 +30,14 @@ function withoutConverter<Result>(work: () => Result): Result {
   }
 }
 
-Deno.test("the converter writes the same text as the encoder, and leads to the same errors", () => {
+Deno.test("the converter writes the same text as the encoder, and leads to the same errors", async () => {
   const choices = fc.record({
     lenient: fc.boolean(),
     hasReplies: fc.boolean(),
     percent: fc.nat(100),
   });
   const writeReply = (value: object) => ADDED_REPLY in value ? 0 : undefined;
-  fc.assert(
+  await fc.assert(
     fc.property(randomValues(withToJson), choices, (value, choice) => {
       const options: EncodeOptions = {
         references: choice.hasReplies

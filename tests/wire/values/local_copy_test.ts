@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { inspect } from "node:util";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { decodeValue } from "../../../src/wire/values/decode.ts";
 import { encodeValue } from "../../../src/wire/values/encode.ts";
 import { localCopy } from "../../../src/wire/values/local_copy.ts";
@@ -23,10 +23,10 @@ function shown(value: unknown): string {
   return inspect(value, { depth: 80, maxArrayLength: null });
 }
 
-Deno.test("a local copy equals what another node gets, and shares no object", () => {
+Deno.test("a local copy equals what another node gets, and shares no object", async () => {
   const numRuns = tries(6_000);
   let copies = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(randomValues(), (value) => {
       const copy = localCopy(value);
       if (copy === undefined) return;

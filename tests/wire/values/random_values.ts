@@ -4,7 +4,7 @@
  * @module
  */
 import vm from "node:vm";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { registerClass } from "../../../src/wire/values/classes.ts";
 import {
   ADDED_REPLY,

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { decodeValue } from "../../../src/wire/values/decode.ts";
 import { copyPlain, encodeValue } from "../../../src/wire/values/encode.ts";
 import { registerClass } from "../../../src/wire/values/classes.ts";
@@ -9,7 +9,7 @@ function sent(value: unknown): unknown {
   return decodeValue(encodeValue(value));
 }
 
-Deno.test("any value of JavaScript arrives as it was sent", () => {
+Deno.test("any value of JavaScript arrives as it was sent", async () => {
   const anything = fc.anything({
     withBigInt: true,
     withDate: true,
@@ -25,7 +25,7 @@ Deno.test("any value of JavaScript arrives as it was sent", () => {
       fc.constantFrom("$", "is", "toJSON", "__proto__"),
     ),
   } as never);
-  fc.assert(
+  await fc.assert(
     fc.property(anything, (value) => {
       assert.deepEqual(sent(value), value);
     }),
@@ -173,7 +173,7 @@ Deno.test("an error leaves out instances, cycles, requests and credentials in he
   );
 });
 
-Deno.test("encoding stops at its limit", () => {
+Deno.test("encoding stops at its limit", async () => {
   for (const leaf of ["x".repeat(100), new Date(0)]) {
     let endless: unknown = leaf;
     for (let i = 0; i < 50; i++) endless = [endless, endless];
@@ -188,7 +188,7 @@ Deno.test("encoding stops at its limit", () => {
   }));
   assert.throws(() => encodeValue(rows, { charsMax: 100 }), /the limit is 100/);
   assert.ok(reads < 50, `${reads} reads`);
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.anything({ withMap: true, withTypedArray: true }),
       (value) => {
