@@ -218,7 +218,7 @@ async function moleculer(
   const folder = await Deno.makeTempDir({ prefix: "rookery-moleculer-" });
   stack.defer(() => Deno.remove(folder, { recursive: true }));
   const { success } = await new Deno.Command("npm", {
-    args: ["install", "--prefix", folder, "--no-audit", "moleculer@0.14.36"],
+    args: ["install", "--prefix", folder, "--no-audit", "moleculer@0.15.2"],
     stdout: "null",
   }).output();
   if (!success) return [];
