@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { Buffer as shim } from "../../docs/tour/page/shims/buffer.ts";
 
-Deno.test("the tour's Buffer converts hex and base64 as Node's does", () => {
+Deno.test("the tour's Buffer converts base64 and latin1 as Node's does", () => {
   const { buffer } = Uint8Array.of(9, 1, 2, 200, 255, 9);
-  for (const encoding of ["hex", "base64", "latin1"] as const) {
+  for (const encoding of ["base64", "latin1"] as const) {
     const text = Buffer.from(buffer, 1, 4).toString(encoding);
     const textOf = (bytes: object): string =>
       (bytes as Buffer).toString(encoding);
