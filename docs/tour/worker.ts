@@ -3,6 +3,7 @@
  *
  * @module
  */
+import "./polyfills.ts";
 import type { AnyStateMachine } from "xstate";
 import { answer } from "./answer.ts";
 import type { FromWorker, ToWorker } from "./channel.ts";
