@@ -1,5 +1,5 @@
 /**
- * Compares the runtimes: the same node, bundled as for npm, on Deno,  Node 26 and Bun.
+ * Compares the runtimes: the same node, bundled as for npm, on Deno, Node 26 and Bun.
  *
  * Each round measures all of them, so that other programs on the machine affect each one. For the same reason, start-up is
  * processor time, and rates are those for each second of it. Runtimes that aren't installed are left out.
@@ -43,7 +43,6 @@ const overlay = {
 
 const programs: Readonly<Record<string, readonly string[]>> = {
   "Deno": [Deno.execPath(), "run", "--allow-net"],
-
   "Node 26": [whereIs("node26") ?? ""],
   "Bun": [whereIs("bun") ?? ""],
 };

@@ -174,7 +174,7 @@ export const exceptions: readonly Exception[] = [
     tests: /^SQLite: kill -9|read-only/,
     only: "bundles",
     because:
-      "only the program that a test starts is checked, and that runs on Node 26",
+      "only the program that a test starts is checked, and that isn't bundled",
   },
   {
     place: "tests/inspector/page/bundles_test.ts",
@@ -201,19 +201,19 @@ export const exceptions: readonly Exception[] = [
     place: "tests/overlays/exit_warning_test.ts",
     only: "bundles",
     because:
-      "only the program that a test starts is checked, and that runs on Node 26",
+      "only the program that a test starts is checked, and that isn't bundled",
   },
   {
     place: "tests/problems/exit_test.ts",
     only: "bundles",
     because:
-      "only the program that a test starts is checked, and that runs on Node 26",
+      "only the program that a test starts is checked, and that isn't bundled",
   },
   {
     place: "tests/problems/frozen_test.ts",
     only: "bundles",
     because:
-      "only the program that a test starts is checked, and that runs on Node 26",
+      "only the program that a test starts is checked, and that isn't bundled",
   },
   {
     place: "tests/cli/up_test.ts",
