@@ -27,8 +27,11 @@ const hard = ["chaos", "command", "hostile", "interop", "recovery"];
 const opensStore =
   /(sqlite|postgres)\w*_test|PostgresServer|testDatabases|SqliteStore|\.db\b/;
 
+/** The bundled unit tests leave it out, since they share one process. */
+const measuresHeap = "tests/inspector/recent/memory_trial_test.ts";
+
 /** Whether `--node` takes the file without paths, as in a release. */
 export function isDueOnNode({ path, text }: TestFile): boolean {
   return hard.includes(folderOf(path)) || opensStore.test(path + text) ||
-    nodeSample.includes(path);
+    nodeSample.includes(path) || path === measuresHeap;
 }

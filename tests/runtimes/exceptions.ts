@@ -294,8 +294,9 @@ export const exceptions: readonly Exception[] = [
   },
   {
     place: "tests/inspector/recent/memory_trial_test.ts",
-    only: "Bun",
-    because: "its bounds are those of V8's heap",
+    only: "bundles",
+    because:
+      "it measures V8's heap, so it needs a process of its own, which `--node` gives it",
   },
   {
     place: "tests/serve/random_messages_test.ts",
