@@ -154,6 +154,12 @@ export const exceptions: readonly Exception[] = [
     because: "it loads machines whose import of XState only Deno resolves",
   },
   {
+    place: "tests/http/openapi_test.ts",
+    tests: /is a valid OpenAPI/,
+    only: "bundles",
+    because: "the validator imports its schemas by a computed path",
+  },
+  {
     place: "tests/durable/second_copy_test.ts",
     only: "bundles",
     because: "it loads a copy of the sources",
