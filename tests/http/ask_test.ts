@@ -130,6 +130,7 @@ Deno.test("values that JSON doesn't have are readable", () => {
     stock: new Map([["tea", 5n]]),
     tags: new Set(["a", undefined]),
     view: new DataView(new TextEncoder().encode("hello").buffer, 1, 3),
+    buffer: new TextEncoder().encode("hello").buffer,
   };
   assert.deepEqual(JSON.parse(JSON.stringify(jsonOfValue(value))), {
     at: "1970-01-01T00:00:00.000Z",
@@ -149,5 +150,6 @@ Deno.test("values that JSON doesn't have are readable", () => {
     stock: { tea: "5" },
     tags: ["a", null],
     view: "ZWxs",
+    buffer: "aGVsbG8=",
   });
 });
