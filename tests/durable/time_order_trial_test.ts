@@ -31,7 +31,7 @@ scenario("outages change no order of timers and events", async (seed) => {
   // Events are sent at whole hundreds of ms, and no timer is due then.
   const wait = (ms: number) =>
     sim.advanceAsync(ms + 100 - clock.wallMs() % 100);
-  const startMs = clock.wallMs();
+  const startMs = clock.wallMs(), cronMs = startMs + 90_000;
   const timers = Array.from({ length: 12 }, (_, n): Entry => ({
     name: `timer ${n}`,
     atMs: startMs + 5_000 + 100 * below(2_500) + 1 + n,
@@ -89,15 +89,16 @@ scenario("outages change no order of timers and events", async (seed) => {
   await sim.settle(
     actor.schedule("once", { cron }, { type: "note", name: "cron" }, patient),
   );
-  model.push({ name: "cron", atMs: startMs + 90_000 - 0.5 });
+  model.push({ name: "cron", atMs: cronMs });
 
   let sent = 0;
   const traffic = async (rounds: number) => {
     for (let round = 0; round < rounds; round++) {
       await wait(100 * below(60));
+      // The rules give no order to an event and an occurrence with the same time.
+      if (clock.wallMs() === cronMs) await wait(0);
       // An occurrence passes only the later events of the page that it is on.
-      const mayBurst = clock.wallMs() < startMs + 90_000 ||
-        log.includes("cron");
+      const mayBurst = clock.wallMs() < cronMs || log.includes("cron");
       const count = mayBurst && random.next() < 0.04 ? 300 : pick(1, 1, 3);
       await sim.settle(Promise.all(Array.from({ length: count }, () => {
         const name = `${sent++}`;
@@ -123,4 +124,4 @@ scenario("outages change no order of timers and events", async (seed) => {
   const expected = model.toSorted((a, b) => a.atMs - b.atMs);
   assert.deepEqual(context.log, expected.map(({ name }) => name));
   assert.deepEqual(faults, []);
-}, { count: 16 });
+}, { count: 16, known: [1627604463] });
