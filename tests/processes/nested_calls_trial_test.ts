@@ -2,7 +2,7 @@
  * Random programs that call `spawn`, `stop`, `restart`, `supervisor` and `host` from `context`, actions, cleanups and
  * listeners of the node's events. The rules:
  *
- * 1. A call fails only because its name is taken, its supervisor was stopped, or the new actor crashed.
+ * 1. A call fails only because its name is taken, its supervisor was stopped or has given up, or the new actor crashed.
  * 2. Once the node is at rest, names, groups and the tree list the same actors, and each of them runs exactly once.
  * 3. An actor runs unless the program has ended it, and an actor that was stopped doesn't run.
  * 4. No actor acknowledges an event that it didn't process, unless the answer shows that the actor has finished.
@@ -111,9 +111,13 @@ class Program {
     try {
       run();
     } catch (error) {
-      const { code = "" } = error as { code?: string };
+      const { code = "", cause } = error as { code?: string; cause?: Error };
       this.story.push(`${indent}  throws ${code}`);
-      if (!codes.includes(code)) this.faults.push(`${label}: ${error}`);
+      // Until its own restart, a team that has given up refuses new actors.
+      const team = /^spawn (actors\/\w+)\//.exec(label)?.[1];
+      const isExpected = codes.includes(code) ||
+        code === "noproc" && cause?.message.startsWith(`${team} gave up`);
+      if (!isExpected) this.faults.push(`${label}: ${error}`);
     }
     this.#depth--;
   }
@@ -310,6 +314,7 @@ scenario("names, groups and the tree agree after random nested calls", play, {
     3300458833,
     2706541900,
     3077340286,
+    279761707,
   ],
   count: 1_000,
 });
