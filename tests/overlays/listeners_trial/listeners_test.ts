@@ -16,6 +16,6 @@ scenario(
   (seed) => new Trial(simulation({ seed }), { varies: true }).play(),
   {
     count: isFullRun ? 24 : 8,
-    known: someOf("varying listeners", [5, 4116745270]),
+    known: someOf("varying listeners", [5, 4116745270, 3124754535]),
   },
 );

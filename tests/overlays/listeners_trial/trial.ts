@@ -25,9 +25,11 @@ interface Program {
     isMachine: boolean;
   }[];
   run?: Run;
-  /** The subscriptions of its present run, and those for which the gap of a stop may still come. */
+  /** The subscriptions of its present run, and those for which the gap of a stop or an expiry may still come. */
   subscribed: Set<string>;
   stopped: Set<string>;
+  /** The subscriptions to `*` of the latest run that had any, until they expire. */
+  wildcards: string[];
 }
 
 interface Options {
@@ -162,6 +164,7 @@ export class Trial {
       }
       run.kill();
     }
+    this.#expireWildcards(program, this.now() - run.startedAtMs);
     await sim.advanceAsync(
       this.#pick([200, 2_000, 9_000, 14_000]) + this.#below(1_000),
     );
@@ -173,6 +176,15 @@ export class Trial {
     }
     if (fault === "pulled cable") repair.resolve();
     else await this.#start(program);
+  }
+
+  /** A wildcard that no run renews within 20 s ends. Its waiting events are dropped, so a later run is owed a gap. */
+  #expireWildcards(program: Program, runMs: number) {
+    const own = [...program.subscribed].filter((each) => each.endsWith(" *"));
+    if (own.length > 0) program.wildcards = own;
+    else if (runMs >= 20_000) {
+      for (const each of program.wildcards.splice(0)) program.stopped.add(each);
+    }
   }
 
   async #start(program: Program) {
@@ -288,6 +300,7 @@ export class Trial {
       listeners,
       subscribed: new Set(),
       stopped: new Set(),
+      wildcards: [],
     };
   }
 
