@@ -1,7 +1,7 @@
 # Adds up lines such as "cpu 5.3 s, children 0.0 s, wall 10 s  tests/actors/", which the runner prints for each job.
 /^cpu [0-9.]+ s, children / {
   split($10, path, "/")
-  seconds[path[2]] += $2
+  seconds[path[1] == "main" ? "(main)" : path[2]] += $2
 }
 /^checks: user / { seconds["(checks)"] += $3 + $6 }
 END {

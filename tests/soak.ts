@@ -1,110 +1,113 @@
 /**
- * Kills and replaces nodes of durable actors for some minutes, and runs the bank of tests/chaos for about seven. Then it runs all
- * trials, simulations and properties under new random seeds until their time is up or one fails:
- * `deno task soak --minutes 30`, and `--filter overlay` for some of them. Meanwhile, a browser watches a busy
- * program. At the end, the oracle compares 100,000 machines, or `--machines N`, however long that takes.
+ * Runs the tests with fresh seeds, in rounds. A round runs each file with all its seeds and long forms, on Deno and, for real
+ * stores, peers and faults, on Node.
+ *
+ *     deno task soak [PATH...] [--minutes N] [--resume] [--short] [--filter NAME]
+ *
+ * Paths select files and folders. Without `--minutes`, one round runs. With it, jobs and rounds start until the time is up.
+ * `--resume` continues the last round: it takes its seeds, and leaves out the jobs that have passed on the same code.
+ * `--short` runs only the files that depend on seeds, with as many as the gate has. It keeps no record.
+ * `ROOKERY_SEEDS_FROM` gives the first round its seeds.
  *
  * @module
  */
 import { parseArgs } from "node:util";
-import { explore, seededJobs } from "./runner/explore.ts";
-import { testFiles } from "./runner/files.ts";
-import { runJob } from "./runner/jobs.ts";
+import { root } from "./architecture/source.ts";
+import { filesIn } from "./runner/files.ts";
+import { type Result, runJob } from "./runner/jobs.ts";
+import { counts, failureText, lackedBy } from "./runner/report.ts";
+import { withRunFolder } from "./runner/run_folder.ts";
+import { fullJobs, shortJobs } from "./runner/soak/jobs.ts";
+import { type Passes, Progress } from "./runner/soak/progress.ts";
+import { runRound } from "./runner/soak/round.ts";
+import type { Job } from "./runner/tiers.ts";
 
-const { values } = parseArgs({
+const { values, positionals: places } = parseArgs({
   args: Deno.args,
+  allowPositionals: true,
   options: {
-    minutes: { type: "string", default: "10" },
-    machines: { type: "string", default: "100000" },
+    minutes: { type: "string" },
+    resume: { type: "boolean" },
+    short: { type: "boolean" },
     filter: { type: "string", default: "" },
   },
 });
-const durationMs = Number(values.minutes) * 60_000;
+const durationMs = Number(values.minutes ?? Infinity) * 60_000;
 if (!(durationMs > 0)) {
-  console.error(`--minutes ${values.minutes}: give a number above 0`);
-  Deno.exit(2);
+  refuse(`--minutes ${values.minutes}: give a number above 0`);
 }
-
-if (!/^\d+$/.test(values.machines)) {
-  console.error(`--machines ${values.machines}: give a whole number`);
-  Deno.exit(2);
+for (const place of places) {
+  if (filesIn([place]).length === 0) refuse(`${place} has no test files`);
 }
-
-// Not interrupted when the time is up, because these tests start servers.
-const killing = test({ ROOKERY_KILL_SECONDS: "60", ROOKERY_ROLLING: "full" }, [
-  "tests/hostile/durable_kill_sqlite_test.ts",
-  "tests/hostile/durable_kill_postgres_test.ts",
-  "tests/hostile/durable_replicas_test.ts",
-]);
-if (!(await killing.status).success) Deno.exit(1);
-
-// One at a time, because they check how long a fail-over takes. A filter asks only for tests.
-const chaos = [
-  ["--sabotage", "--seconds=15"],
-  ["--seconds=120"],
-  ["--seconds=120", "--connected", "--pooler", "--overlap"],
-  ["--seconds=30", "--sqlite", "--connected"],
-];
-for (const args of values.filter ? [] : chaos) {
-  const { success } = await new Deno.Command(Deno.execPath(), {
-    args: ["run", "--allow-all", "tests/chaos/run.ts", ...args],
-  }).spawn().status;
-  if (!success) Deno.exit(1);
+const progress = values.short ? undefined : new Progress(root, values.filter);
+const resumed = values.resume ? progress?.lastSeeds() : undefined;
+if (values.resume && resumed === undefined) {
+  refuse("--resume needs an earlier soak, and doesn't work with --short");
 }
-
-// The gate leaves these out unless the model has changed.
-const mutations = test({ ROOKERY_SEEDS: "all" }, [
-  "tests/durable/model_mutations_test.ts",
-]);
-if (!(await mutations.status).success) Deno.exit(1);
+// Left over from debugging, it would replace all other seeds.
+Deno.env.delete("ROOKERY_SEED");
 
 const endsAtMs = Date.now() + durationMs;
-const seconds = Math.ceil(durationMs / 1_000);
-const watching = test({ ROOKERY_LOAD_SECONDS: `${seconds}` }, [
-  "tests/browser/load_test.ts",
-]).status;
+const hasTime = (): boolean => Date.now() < endsAtMs;
+const isStrict = Deno.env.get("ROOKERY_REQUIRE") === "all";
+const noRecord: Passes = { has: () => false, add: () => {} };
+const results: Result[] = [];
+let jobs = (values.short ? shortJobs : fullJobs)(filesIn(places));
+let seeds = resumed ?? Deno.env.get("ROOKERY_SEEDS_FROM") ??
+  crypto.randomUUID();
+let hasPassedBefore = false;
 
-const failure = await explore(
-  seededJobs(testFiles()),
-  (job, env) => runJob(job, ["--filter", values.filter], false, env),
-  () => Date.now() < endsAtMs,
-);
-if (failure !== undefined) {
-  console.error(failure);
+await withRunFolder(async () => {
+  do {
+    await round();
+    seeds = crypto.randomUUID();
+  } while (
+    values.minutes !== undefined && hasTime() && jobs.length > 0 &&
+    results.every(({ failed }) => failed === 0)
+  );
+});
+
+const lacked = lackedBy(results);
+if (lacked.length > 0) {
+  console.log(`Skipped for lack of: ${lacked.join(", ")}.`);
+}
+console.log(counts(results));
+if (results.some(({ failed }) => failed > 0)) Deno.exit(1);
+if (!hasPassedBefore && results.every(({ passed }) => passed === 0)) {
+  console.error("error: no test has run");
   Deno.exit(1);
 }
 
-if (!(await watching).success) Deno.exit(1);
+async function round(): Promise<void> {
+  const passes = progress?.roundWith(seeds) ?? noRecord;
+  const earlier = jobs.filter(passes.has).length;
+  hasPassedBefore ||= earlier > 0;
+  console.log(`Round with ROOKERY_SEEDS_FROM=${seeds}`);
+  const ended = await runRound(jobs, { seeds, passes, run, hasTime });
+  const passed = earlier + ended.filter(({ failed }) => failed === 0).length;
+  console.log(`Jobs that have passed: ${passed} of ${jobs.length}`);
+  results.push(...ended);
+  // With a filter, most files have no test to run, and later rounds needn't load them.
+  jobs = jobs.filter(({ name }) =>
+    !ended.some(({ job, passed }) => job.name === name && passed === 0)
+  );
+}
 
-// Each of the oracle's three tests has its own machines, and runs with the newest and the oldest XState.
-const share = {
-  ROOKERY_MACHINES: `${Math.ceil(Number(values.machines) / 3)}`,
-  ROOKERY_SEEDS: "all",
-  ROOKERY_SEEDS_FROM: crypto.randomUUID(),
-};
-if (
-  !(await test(share, [
-    "tests/oracle/oracle_test.ts",
-    "tests/npm/xstate_test.ts",
-  ]).status).success
-) Deno.exit(1);
+/** Prints a failure at once, since a soak may be interrupted before its end. */
+async function run(job: Job): Promise<Result> {
+  const result = await runJob(job, ["--filter", values.filter], isStrict);
+  if (result.failed > 0) {
+    const env = Object.entries(job.env ?? {}).map((pair) => pair.join("="));
+    const args = [...job.paths, ...job.isOnNode ? ["--node"] : []];
+    console.error(failureText(result));
+    console.error(
+      `Replay: ${env.join(" ")} deno task test:all ${args.join(" ")}`,
+    );
+  }
+  return result;
+}
 
-function test(
-  env: Readonly<Record<string, string>>,
-  files: readonly string[],
-): Deno.ChildProcess {
-  return new Deno.Command(Deno.execPath(), {
-    args: [
-      "test",
-      "--quiet",
-      "--no-check",
-      "--parallel",
-      "--allow-all",
-      "--reporter=dot",
-      "--filter",
-      values.filter,
-      ...files,
-    ],
-    env: { DENO_JOBS: "2", ...env },
-  }).spawn();
+function refuse(reason: string): never {
+  console.error(`error: ${reason}`);
+  Deno.exit(2);
 }

@@ -18,7 +18,7 @@ jobs:
       image: node:26-bookworm
       options: --privileged --init
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           # Some tests unpack earlier releases.
           fetch-depth: 0

@@ -13,7 +13,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 5
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
       - name: The tag names the version in deno.json
         run: test "$GITHUB_REF_NAME" = "v$(jq --raw-output .version deno.json)"
       - name: package.json names this repository, as npm's provenance requires
@@ -32,10 +32,11 @@ jobs:
       contents: read
       id-token: write # logs in, and signs the provenance
     steps:
-      - uses: actions/checkout@v5
-      - uses: actions/setup-node@v5
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
+      # docs/internals/releases.md says why this isn't the latest Deno.
       - run: npx -y deno@2.9.6 publish
 
   npm:
@@ -46,13 +47,13 @@ jobs:
       contents: read
       id-token: write # logs in, and signs the provenance
     steps:
-      - uses: actions/checkout@v5
-      - uses: actions/setup-node@v5
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
-      # Staging needs npm 11.15 or later, and the runner's Node may have an earlier one.
-      - run: npm install --global npm@^11.15.0
-      - run: npx -y deno@2.9.6 task npm
+      # The runner's Node may come with an earlier npm.
+      - run: npm install --global npm@12
+      - run: npx -y deno@2.9.10 task npm
       - name: Publish
         env:
           # Only for the first release: npm can trust a workflow once the package exists.

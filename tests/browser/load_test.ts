@@ -1,7 +1,7 @@
 /**
  * The memory of the page while it watches 10,000 actors. tests/bench/page_bench.ts measures its speed.
  *
- * It takes much processor time, so it runs only in `release` and `soak`. `ROOKERY_LOAD_SECONDS=3600` adds an hour of 1,000 events a second.
+ * It takes much processor time, so it runs only in the soak. `ROOKERY_LOAD_SECONDS=3600` adds an hour of 1,000 events a second.
  *
  * @module
  */

@@ -1,5 +1,5 @@
 /**
- * Runs the bank for half a minute on each store, in a release and with the runner's `--node`.
+ * Runs the bank in the soak, and with the runner's `--node`. On Node, it runs for half a minute on each store.
  *
  * @module
  */
@@ -9,18 +9,22 @@ import { needs } from "../support/needs.ts";
 import { inFullRun, isFullRun, seedsOf } from "../support/sim_scenario.ts";
 
 const program = fileURLToPath(new URL("run.ts", import.meta.url));
-const isDue = isFullRun || !("Deno" in globalThis);
+const isOnNode = !("Deno" in globalThis);
 
-const stores = {
-  PostgreSQL: { options: [], isMissing: needs("postgres") },
-  SQLite: { options: ["--sqlite", "--connected"], isMissing: false },
-};
+const onPostgres = isOnNode ? [["--seconds=30"]] : [
+  ["--seconds=120"],
+  ["--seconds=120", "--connected", "--pooler", "--overlap"],
+  // This run passes only if the checks notice the damage.
+  ["--seconds=15", "--sabotage"],
+];
+const onSqlite = ["--seconds=30", "--sqlite", "--connected"];
 
-for (const [store, { options, isMissing }] of Object.entries(stores)) {
+for (const options of [...onPostgres, onSqlite]) {
   const { name, ignore } = inFullRun(
-    `the bank on ${store} survives faults`,
-    isDue,
+    `the bank passes its checks with ${options.join(" ")}`,
+    isFullRun || isOnNode,
   );
+  const isMissing = options !== onSqlite && needs("postgres", "pgbouncer");
   Deno.test(name, { ignore: ignore || isMissing }, async () => {
     const seed = 1 + seedsOf(name, {})[0]! % 1_000_000;
     const { success, stdout, stderr } = await new Deno.Command(
@@ -31,7 +35,6 @@ for (const [store, { options, isMissing }] of Object.entries(stores)) {
           "-A",
           program,
           `--seed=${seed}`,
-          "--seconds=30",
           ...options,
         ],
       },

@@ -29,10 +29,12 @@ function oracle(
 ): void {
   const one = Deno.env.get("ROOKERY_SEED");
   const count = Deno.env.get("ROOKERY_MACHINES");
+  // The soak divides its machines among several jobs.
+  const part = Deno.env.get("ROOKERY_MACHINES_PART") ?? "1";
   const seeds = one !== undefined
     ? [Number(one)]
     : Array.from({ length: Number(count ?? tries(30)) }, (_, at) =>
-      count === undefined ? at : seedOf(`${name} ${at}`)).concat(known);
+      count === undefined ? at : seedOf(`${name} ${part} ${at}`)).concat(known);
   Deno.test(name, () =>
     forEachSeed(seeds, async (seed) => {
       const plan = planOf(seed);

@@ -9,7 +9,6 @@ import { execFileSync } from "node:child_process";
 import { shellVariable, shellWord } from "../../src/cli/shell_word.ts";
 import { root } from "../architecture/source.ts";
 import { copyProject } from "../runner/checkout.ts";
-import { heavy } from "../runner/heavy.ts";
 import { needs, whereIs } from "../support/needs.ts";
 import { type Host, loneHost } from "../support/netns.ts";
 
@@ -144,15 +143,6 @@ Deno.test(`Wine: deno task test ${places}`, { ignore }, async () => {
   );
   console.log(await Deno.readTextFile(`${options.cwd}/skipped.json`));
 });
-
-Deno.test(
-  "Wine: the heavy tests of the CLI and SQLite",
-  { ignore },
-  async () => {
-    const files = heavy.filter((path) => /^tests\/cli\/|sqlite/.test(path));
-    console.log(await run(`task --quiet test:rest ${files.join(" ")}`));
-  },
-);
 
 /** Downloads with Deno for Linux, because the host has no network. */
 function fillCache(...args: string[]): void {

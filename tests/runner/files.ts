@@ -15,3 +15,12 @@ export function testFiles(): readonly TestFile[] {
       text: Deno.readTextFileSync(new URL(path, root)),
     }));
 }
+
+/** The files whose path begins with one of `places`, or all files if there is none. */
+export function filesIn(places: readonly string[]): readonly TestFile[] {
+  const urlOf = (path: string): string => new URL(path, root).href;
+  return testFiles().filter(({ path }) =>
+    places.length === 0 ||
+    places.some((place) => urlOf(path).startsWith(urlOf(place)))
+  );
+}

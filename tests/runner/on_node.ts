@@ -30,7 +30,7 @@ const opensStore =
 /** The bundled unit tests leave it out, since they share one process. */
 const measuresHeap = "tests/inspector/recent/memory_trial_test.ts";
 
-/** Whether `--node` takes the file without paths, as in a release. */
+/** Whether `--node` takes the file without paths, as the soak does. */
 export function isDueOnNode({ path, text }: TestFile): boolean {
   return hard.includes(folderOf(path)) || opensStore.test(path + text) ||
     nodeSample.includes(path) || path === measuresHeap;

@@ -2,7 +2,7 @@
 console.error(`
 Run Rookery's tests with one of these commands:
 
-  deno task test                 the usual tests, in a few minutes
+  deno task test                 a test of each feature, in about a minute
   deno task test:all             all tests
   deno test -A --no-check FILE   one file
 `);

@@ -1,5 +1,5 @@
 /**
- * Runs a sample of tests on Node 26, as the runner's `--node` does with all that a release runs there. The gate runs
+ * Runs a sample of tests on Node 26, as the runner's `--node` does with all that the soak runs there. The gate runs
  * a third of the sample, which depends on the version.
  *
  * @module
@@ -12,16 +12,17 @@ import { someOf } from "../support/sim_scenario.ts";
 
 const isStrict = Deno.env.get("ROOKERY_REQUIRE") === "all";
 
+/** The other seeds have run on Deno. */
+const env = { ROOKERY_SEEDS: "1" };
+
 const thirds = someOf("node sample", [0, 1, 2]);
 
 for (const path of nodeSample.filter((_, at) => thirds.includes(at % 3))) {
   Deno.test(`${path} passes on Node`, { ignore: needs("node26") }, async () => {
     const { passed, failed, output } = await runJob(
-      { name: path, tier: "rest", paths: [path], isOnNode: true },
+      { name: path, tier: "rest", paths: [path], isOnNode: true, env },
       [],
       isStrict,
-      // The other seeds have run on Deno.
-      { ROOKERY_SEEDS: "1" },
     );
     assert(passed > 0 && failed === 0, output);
   });

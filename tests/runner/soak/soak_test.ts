@@ -1,0 +1,158 @@
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { pathToFileURL } from "node:url";
+import { needs } from "../../support/needs.ts";
+import { testFiles } from "../files.ts";
+import type { Result } from "../jobs.ts";
+import { deno } from "../run_deno.ts";
+import type { Job } from "../tiers.ts";
+import { fullJobs, shortJobs } from "./jobs.ts";
+import { Progress } from "./progress.ts";
+import { runRound } from "./round.ts";
+
+const soak = ["run", "--allow-all", "tests/soak.ts"];
+const noRecord = { has: () => false, add() {} };
+
+Deno.test("a full round has every file with all seeds, the longest forms, and Node", () => {
+  const files = testFiles(), jobs = fullJobs(files);
+  assert(jobs.every(({ env }) => env?.ROOKERY_SEEDS === "all"));
+  assert.equal(new Set(jobs.map(({ name }) => name)).size, jobs.length);
+  assert.deepEqual(
+    new Set(jobs.flatMap(({ paths, isOnNode }) => isOnNode ? [] : paths)),
+    new Set(files.map(({ path }) => path)),
+  );
+  const countWith = (name: string) =>
+    jobs.filter(({ env }) => env?.[name]).length;
+  assert.deepEqual(
+    ["LOAD_SECONDS", "KILL_SECONDS", "ROLLING", "RUNTIMES", "MACHINES"]
+      .map((name) => countWith(`ROOKERY_${name}`)),
+    [1, 2, 1, 1, 40],
+  );
+  assert(
+    jobs.some(({ paths, isOnNode }) =>
+      isOnNode && paths.includes("tests/chaos/bank_test.ts")
+    ),
+  );
+});
+
+Deno.test("a short round has every trial and simulation, and no round has fixed seeds", async () => {
+  const files = testFiles();
+  const paths = shortJobs(files).flatMap(({ paths }) => paths);
+  for (const { path } of files) {
+    if (/trial|^tests\/(sim|programs)\//.test(path)) {
+      assert(paths.includes(path), path);
+    }
+  }
+  assert(!paths.includes("tests/wire/secret_test.ts"));
+  const [{ job }] = await round([jobAt("a")], "text") as [Result];
+  const program = `
+    import { sceneSeed, seedsOf } from "./tests/support/sim_scenario.ts";
+    console.log(Math.min(sceneSeed, ...seedsOf("a name", { count: 2 })) + "");`;
+  const { out } = await deno(["eval", program], { ...job.env });
+  assert(Number(out) > 2, out);
+  assert.equal(job.env?.ROOKERY_SEEDS_FROM, "text");
+});
+
+Deno.test("the seeds decide the order, and the bank runs first and alone", async () => {
+  const bank = "tests/chaos/bank_test.ts";
+  const jobs = [..."abcdefgh", bank].map(jobAt);
+  const orderWith = async (seeds: string) => {
+    const steps: string[] = [];
+    const run = async (job: Job) => {
+      steps.push(job.name);
+      const result = await ended(job);
+      if (job.name === bank) steps.push("end");
+      return result;
+    };
+    await round(jobs, seeds, { run });
+    assert.deepEqual(steps.slice(0, 2), [bank, "end"]);
+    return steps;
+  };
+  assert.deepEqual(await orderWith("one"), await orderWith("one"));
+  assert.notDeepEqual(await orderWith("one"), await orderWith("other"));
+});
+
+Deno.test("no job starts after the time is up, and a failure counts all the same", async () => {
+  let started = 0;
+  const results = await round([..."abc"].map(jobAt), "text", {
+    run: (job: Job) => (started++, ended(job, 1)),
+    hasTime: () => started === 0,
+  });
+  assert.deepEqual(results.map(({ failed }) => failed), [1]);
+});
+
+Deno.test(
+  "a resumed round repeats a job that failed, or whose file, filter, seeds or product have changed",
+  { ignore: needs("git") },
+  async () => {
+    using stack = new DisposableStack();
+    const cwd = Deno.makeTempDirSync(), root = pathToFileURL(`${cwd}/`);
+    stack.defer(() => Deno.removeSync(cwd, { recursive: true }));
+    const write = (path: string) =>
+      Deno.writeTextFileSync(`${cwd}/${path}`, "changed");
+    execFileSync("git", ["init", "--quiet"], { cwd });
+    Deno.mkdirSync(`${cwd}/tests`);
+    Deno.writeTextFileSync(`${cwd}/.gitignore`, "dist/");
+    const runs = async ({ failed = 0, filter = "", seeds = "one" } = {}) => {
+      const results = await round([jobAt("tests/a.ts")], seeds, {
+        passes: new Progress(root, filter).roundWith(seeds),
+        run: (job: Job) => ended(job, failed),
+      });
+      return results.length > 0;
+    };
+    assert.equal(new Progress(root, "").lastSeeds(), undefined);
+    assert(await runs({ failed: 1 }));
+    assert.equal(new Progress(root, "").lastSeeds(), "one");
+    assert(await runs());
+    write("tests/b.ts");
+    write("README.md");
+    assert(!await runs());
+    assert(await runs({ filter: "a name" }));
+    for (const path of ["tests/a.ts", "mod.ts"]) {
+      write(path);
+      assert.deepEqual([await runs(), await runs()], [true, false], path);
+    }
+    assert(await runs({ seeds: "other" }));
+    assert.equal(new Progress(root, "").lastSeeds(), "other");
+  },
+);
+
+Deno.test("the soak takes paths, and gives each round new seeds", async () => {
+  const args = [...soak, "--short", "tests/sim/random_test.ts"];
+  const once = await deno(args, { ROOKERY_SEEDS_FROM: "given" });
+  assert.equal(once.code, 0, once.err);
+  assert.match(once.out, /^Round with \w+=given\n.*: 1 of 1\n[1-9]\d* passed/);
+  const { code, out } = await deno([...args, "--minutes", "0.02"]);
+  const rounds = out.match(/^Round with .*/gm)!;
+  assert.deepEqual([code, new Set(rounds).size], [0, rounds.length]);
+});
+
+Deno.test("the soak fails if it is given nothing to do", async () => {
+  for (
+    const [args, error] of [
+      [["tests/nowhere"], /tests\/nowhere has no test files/],
+      [["--minutes", "soon"], /give a number above 0/],
+      [["--short", "--resume"], /doesn't work with --short/],
+      [["--short", "tests/wire/secret_test.ts"], /no test has run/],
+    ] as const
+  ) {
+    const { code, err } = await deno([...soak, ...args]);
+    assert.notEqual(code, 0);
+    assert.match(err, error);
+  }
+});
+
+function round(jobs: Job[], seeds: string, changes = {}) {
+  const defaults = { passes: noRecord, run: ended, hasTime: () => true };
+  return runRound(jobs, { seeds, ...defaults, ...changes });
+}
+
+function jobAt(name: string): Job {
+  return { name, tier: "rest", paths: [name] };
+}
+
+function ended(job: Job, failed = 0): Promise<Result> {
+  const cpu = { own: 1, children: 0 };
+  const counts = { passed: 3, failed, skipped: 0 };
+  return Promise.resolve({ job, seconds: 1, cpu, output: "", ...counts });
+}
