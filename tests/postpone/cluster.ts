@@ -51,6 +51,8 @@ export interface ClusterOptions {
   /** Wraps the store of each node. */
   readonly link?: (store: DurableStore, sim: Simulation) => DurableStore;
   readonly settings?: NodeSettings;
+  /** Whether each node is told the running ones, which is cheaper than discovery. Default: only with `testKinds`. */
+  readonly connectsDirectly?: boolean;
 }
 
 /** The time that nodes need to find each other, and to learn what the others host. */
@@ -225,6 +227,14 @@ export class Cluster implements AsyncDisposable {
     const address = `10.0.0.${++this.#started}`;
     const settings = {
       distribution: { cookie: "test" },
+      ...this.#options.connectsDirectly && {
+        topologies: {},
+        name: `node${this.#started}@${address}`,
+        distribution: {
+          cookie: "test",
+          connect: [...this.#running.keys()].map(({ name }) => name),
+        },
+      },
       warnings: false,
       ...this.#options.settings,
       ...settingsAt(address),
@@ -278,7 +288,10 @@ export function testKinds(
 ): void {
   for (const kind of some) {
     Deno.test(`${sentence} (${kind})`, async () => {
-      await using cluster = new Cluster(kind, options);
+      await using cluster = new Cluster(kind, {
+        connectsDirectly: true,
+        ...options,
+      });
       await test(cluster);
     });
   }

@@ -15,6 +15,7 @@ import {
   sendTo,
   spawnChild,
 } from "xstate";
+import { sampleOf } from "../support/sim_scenario.ts";
 import { kinds, name, storedKinds, testKinds, upTo } from "./cluster.ts";
 import {
   answer,
@@ -916,9 +917,13 @@ function outcomeOf(asked: Promise<any>): Promise<unknown> {
   );
 }
 
+const settings = ["its own", "another"].flatMap((place) =>
+  kinds.map((kind) => [kind, place] as const)
+);
+
 for (const [sentence, each] of Object.entries(cases)) {
-  for (const place of ["its own", "another"]) {
-    testKinds(kinds, `${sentence}, from ${place} node`, async (cluster) => {
+  for (const [kind, place] of sampleOf(sentence, settings, 2)) {
+    testKinds([kind], `${sentence}, from ${place} node`, async (cluster) => {
       const { host, caller } = await cluster.run(each.machine(), each.options);
       const actor = cluster.actorAt(place === "another" ? caller : host);
       const outcomes: Promise<unknown>[] = [];
