@@ -11,6 +11,7 @@
  *
  * @module
  */
+import { createHash } from "node:crypto";
 import { parseArgs } from "node:util";
 import { root } from "./architecture/source.ts";
 import { filesIn } from "./runner/files.ts";
@@ -60,7 +61,8 @@ let hasPassedBefore = false;
 await withRunFolder(async () => {
   do {
     await round();
-    seeds = crypto.randomUUID();
+    // Derived, so that a second attempt with the same first seeds repeats the later rounds too.
+    seeds = createHash("sha256").update(seeds).digest("hex").slice(0, 32);
   } while (
     values.minutes !== undefined && hasTime() && jobs.length > 0 &&
     results.every(({ failed }) => failed === 0)

@@ -8,7 +8,7 @@ import { inspectSystem } from "rookery/inspector";
 import { type AnyRef, startTree, supervisor } from "rookery/otp";
 import { type Simulation, simulation } from "rookery/sim";
 import { liveMb } from "../support/heap.ts";
-import { inFullRun, isFullRun } from "../support/sim_scenario.ts";
+import { inFullRun, isFullRun, sampleOf } from "../support/sim_scenario.ts";
 
 const megabyte = (): string => Buffer.alloc(1e6, "x").toString();
 
@@ -124,7 +124,13 @@ for (const inspector of [false, true]) {
     await assertNoGrowth(sim, live);
   });
 
-  for (const [kind, options] of Object.entries(hostings)) {
+  for (
+    const [kind, options] of sampleOf(
+      "dead actors",
+      Object.entries(hostings),
+      2,
+    )
+  ) {
     Deno.test(testOf(kind), async () => {
       await using stack = new AsyncDisposableStack();
       const { sim, node } = await start(stack);

@@ -28,6 +28,7 @@ import { Database } from "../postpone/database.ts";
 import { needs } from "../support/needs.ts";
 import { patienceMs } from "../support/netns_process.ts";
 import { PostgresServer } from "../support/postgres.ts";
+import { sampleOf } from "../support/sim_scenario.ts";
 
 const cases: [Kind, sentence: string, Case["run"]][] = [];
 
@@ -442,7 +443,7 @@ async function runAll(
   t: Deno.TestContext,
   newPlace: () => Promise<string>,
 ): Promise<void> {
-  for (const [kind, sentence, run] of cases) {
+  for (const [kind, sentence, run] of sampleOf(t.name, cases, 6)) {
     await t.step(sentence, async () => {
       const place = await newPlace();
       await using store = storeAt(place);

@@ -9,7 +9,7 @@
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
 import { SeededRandom } from "../../src/sim/mod.ts";
-import { isFullRun, scenario } from "../support/sim_scenario.ts";
+import { isFullRun, scenario, someOf } from "../support/sim_scenario.ts";
 import { delayBy, intercepted } from "../support/store_link.ts";
 import { accounts, Bank, orders } from "./bank.ts";
 
@@ -125,7 +125,7 @@ async function trial(seed: number, account: any): Promise<void> {
   assert.ok(repeats.length > 0, "no kill has made work run again");
 }
 
-for (const [kind, account] of Object.entries(accounts)) {
+for (const [kind, account] of someOf("accounts", Object.entries(accounts))) {
   scenario(
     `a bank whose account ${kind} keeps its sum`,
     (seed) => trial(seed, account),

@@ -25,7 +25,7 @@ import {
   setup,
   stopChild,
 } from "xstate";
-import { scenario } from "../support/sim_scenario.ts";
+import { isFullRun, scenario } from "../support/sim_scenario.ts";
 import { hang, intercepted } from "../support/store_link.ts";
 
 /** How a request is answered when its job is done. `work` is by the job itself. */
@@ -359,5 +359,5 @@ Deno.test("explore finds no fault that loses a reply with `to`", async () => {
         got,
       )
     );
-  }, { runs: 100 });
+  }, { runs: isFullRun ? 100 : 25 });
 });

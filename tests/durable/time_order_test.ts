@@ -29,6 +29,7 @@ import { patienceMs } from "../support/netns_process.ts";
 import { PostgresServer } from "../support/postgres.ts";
 import { delayBy, hang, intercepted } from "../support/store_link.ts";
 import { Replicas } from "./replicas.ts";
+import { someOf } from "../support/sim_scenario.ts";
 
 const patient = { timeoutMs: patienceMs };
 const hourMs = 3_600_000;
@@ -69,7 +70,7 @@ function testStores(name: string, run: (at: At) => Promise<void>): void {
       await sim.settle(use(node).finally(() => node.stop()));
     });
   });
-  for (const kind of ["SQLite", "PostgreSQL"]) {
+  for (const kind of someOf(name, ["SQLite", "PostgreSQL"])) {
     const ignore = kind !== "SQLite" && needs("postgres");
     Deno.test(`${kind}: ${name}`, { ignore }, async () => {
       await using store = kind === "SQLite"

@@ -6,6 +6,7 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { SqliteStore } from "rookery/durable";
+import { someOf } from "../support/sim_scenario.ts";
 
 const program = fileURLToPath(new URL("kill_program.ts", import.meta.url));
 
@@ -24,7 +25,12 @@ const samples = {
   },
 };
 
-for (const [sample, { services, result }] of Object.entries(samples)) {
+for (
+  const [sample, { services, result }] of someOf(
+    "killed samples",
+    Object.entries(samples),
+  )
+) {
   Deno.test(`after kill -9, the ${sample} repeats only its unfinished step, with the same id, and answers`, async () => {
     await using made = new AsyncDisposableStack();
     const folder = made.adopt(

@@ -3,7 +3,7 @@ import { Cluster, storedKinds } from "../postpone/cluster.ts";
 import { Database } from "../postpone/database.ts";
 import { needs } from "../support/needs.ts";
 import { PostgresServer } from "../support/postgres.ts";
-import { isFullRun } from "../support/sim_scenario.ts";
+import { isFullRun, sampleOf } from "../support/sim_scenario.ts";
 import { cases } from "./cases.ts";
 
 Deno.test({
@@ -12,7 +12,13 @@ Deno.test({
 }, async (t) => {
   await using server = await PostgresServer.start();
   for (const kind of isFullRun ? storedKinds : ["durable"] as const) {
-    for (const { kinds, sentence, run } of cases) {
+    for (
+      const { kinds, sentence, run } of sampleOf(
+        "handlers on PostgreSQL",
+        cases,
+        8,
+      )
+    ) {
       if (!kinds.includes(kind)) continue;
       await t.step(`${sentence} (${kind})`, async () => {
         const url = await server.newSchema();

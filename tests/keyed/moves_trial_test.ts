@@ -5,22 +5,31 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { isFullRun, scenario } from "../support/sim_scenario.ts";
+import { isFullRun, scenario, someOf } from "../support/sim_scenario.ts";
 import { compare } from "./moves_trial/comparison.ts";
 import { playScene, scenesFor } from "./moves_trial/scenes.ts";
 import { Society } from "./moves_trial/society.ts";
+
+/** Whether the actors are saved. One scene has no form for saved actors. */
+function kindsOf(name: string): boolean[] {
+  const isIn = (isSaved: boolean) =>
+    scenesFor(isSaved).some(([it]) => it === name);
+  return isIn(false) && !isIn(true) ? [false] : [false, true];
+}
 
 for (const isSaved of [false, true]) {
   const check = (
     name: string,
     count: number,
     play: (seed: number) => Promise<string | undefined>,
-  ): void =>
+  ): void => {
+    if (!someOf(name, kindsOf(name)).includes(isSaved)) return;
     scenario(
       isSaved ? `saved: ${name}` : name,
       async (seed) => assert.equal(await play(seed), undefined),
       { count: isSaved ? count / 2 : count },
     );
+  };
   check(
     "a random machine that moves does what plain XState does",
     isFullRun ? 120 : 64,

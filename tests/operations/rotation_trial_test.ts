@@ -9,7 +9,7 @@ import {
   SavingNodes,
 } from "../keyed/saved/nodes.ts";
 import { connecting } from "../support/sim_distribution.ts";
-import { scenario } from "../support/sim_scenario.ts";
+import { scenario, someOf } from "../support/sim_scenario.ts";
 import { stepsOf } from "./procedure.ts";
 
 /** Two hosts of keys in memory and of saved ones. The newest keeps asking each key. */
@@ -88,7 +88,9 @@ scenario("a new gossip secret loses no call and no key", async (seed) => {
 const keyOf = (name: string) => name.padEnd(32, "x");
 const place = { port: 7006, multicast: { ip: "239.255.1.1" } };
 
-for (const cipher of ["aes-256-cbc", "aes-256-gcm"] as const) {
+for (
+  const cipher of someOf("ciphers", ["aes-256-cbc", "aes-256-gcm"] as const)
+) {
   scenario(
     `a new overlay key loses no event of nodes and clients: ${cipher}`,
     async (seed) => {

@@ -16,6 +16,10 @@ const ignore = needs("wine", "wineserver", "deno.exe", "ip", "git", "curl");
 const places = Deno.env.get("ROOKERY_WINE_TESTS") ??
   "tests/ports tests/cli tests/command tests/durable/sqlite_store_test.ts";
 
+/** The further tests of ports, the CLI and SQLite. */
+const further =
+  "tests/ports tests/cli tests/durable/sqlite_conformance tests/durable/sqlite_files";
+
 /** A first start under Wine compiles all modules. */
 const startMsMax = 300_000;
 
@@ -142,6 +146,10 @@ Deno.test(`Wine: deno task test ${places}`, { ignore }, async () => {
     await run(`task --quiet test --save-skipped skipped.json ${places}`),
   );
   console.log(await Deno.readTextFile(`${options.cwd}/skipped.json`));
+});
+
+Deno.test(`Wine: deno task test:rest ${further}`, { ignore }, async () => {
+  console.log(await run(`task --quiet test:rest ${further}`));
 });
 
 /** Downloads with Deno for Linux, because the host has no network. */

@@ -7,7 +7,7 @@
 import { faultsOf, programOf, shortened } from "../support/programs.ts";
 import { isFullRun, scenario } from "../support/sim_scenario.ts";
 
-/** Each takes about 0.1 s of CPU time. An ordinary run has a sixteenth of them. */
+/** Each takes about 0.1 s of CPU time. An ordinary run has a thirty-second of them. */
 const count = isFullRun ? 2_000 : 640;
 
 /**

@@ -11,7 +11,7 @@ import { connect } from "rookery/client";
 import { serve } from "rookery/serve";
 import { simulation } from "rookery/sim";
 import { createMachine } from "xstate";
-import { isFullRun, scenario } from "../support/sim_scenario.ts";
+import { isFullRun, scenario, someOf } from "../support/sim_scenario.ts";
 import { metricsOf } from "./raw_client.ts";
 import { numbers } from "./room.ts";
 
@@ -118,7 +118,7 @@ async function storm(
 }
 
 for (const socket of [false, true]) {
-  for (const hook of ["identify", "authorize"]) {
+  for (const hook of someOf(`storm ${socket}`, ["identify", "authorize"])) {
     scenario(
       `clients on ${
         socket ? "sockets" : "event streams"

@@ -1,8 +1,11 @@
 import assert from "node:assert/strict";
 import { alsoFrozen } from "../../freeze/also_frozen.ts";
 import { type Kind, trial, worlds } from "./trial.ts";
+import { sampleOf } from "../../support/sim_scenario.ts";
 
-for (const [kind, what] of Object.entries(worlds)) {
+for (
+  const [kind, what] of sampleOf("saved worlds", Object.entries(worlds), 4)
+) {
   alsoFrozen(`saved actors keep their rules while ${what}`, async (seed) => {
     const { faults, counts } = await trial(kind as Kind, seed);
     const story =

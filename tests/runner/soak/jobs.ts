@@ -36,11 +36,19 @@ export function fullJobs(files: readonly TestFile[]): readonly Job[] {
   const onNode = files.filter((file) =>
     isDueOnNode(file) && !staysOnDeno(file.path)
   );
+  const { longest = [], others = [] } = Object.groupBy(
+    files,
+    ({ path }) => path in longestForms ? "longest" : "others",
+  );
   return [
-    ...jobsOf(files, true).map((job) => ({
-      ...job,
-      env: longestForms[job.name],
-    })),
+    ...jobsOf(others, true),
+    ...longest.flatMap((file) =>
+      jobsOf([file]).map((job) => ({
+        ...job,
+        name: file.path,
+        env: longestForms[file.path],
+      }))
+    ),
     ...files.filter(({ path }) => oracles.includes(path)).flatMap(partsOf),
     ...jobsOf(onNode, true).map((job) => ({
       ...job,
@@ -73,6 +81,8 @@ function partsOf({ path }: TestFile): readonly Job[] {
     tier: "rest",
     paths: [path],
     env: {
+      // The file's other tests have a job with all seeds.
+      ROOKERY_SEEDS: "",
       ROOKERY_MACHINES: `${oracleParts.machines}`,
       ROOKERY_MACHINES_PART: `${at + 1}`,
     },

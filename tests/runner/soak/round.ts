@@ -5,6 +5,7 @@
  */
 import { createHash } from "node:crypto";
 import { cores, type Result, sideBySide } from "../jobs.ts";
+import { lackedBy } from "../report.ts";
 import type { Job } from "../tiers.ts";
 import { runsAlone } from "./jobs.ts";
 import type { Passes } from "./progress.ts";
@@ -35,7 +36,11 @@ export async function runRound(
     if (!hasTime()) return;
     const result = await run({ ...job, env: { ...job.env, ...env } });
     results.push(result);
-    if (result.failed === 0) passes.add(job);
+    // A test that was skipped for lack of a program must run once that is there.
+    const isWhole = lackedBy([result]).every((it) =>
+      it === "ROOKERY_SEEDS=all"
+    );
+    if (result.failed === 0 && isWhole) passes.add(job);
   };
   for (const job of due.filter(runsAlone)) await runIfInTime(job);
   await sideBySide(due.filter((job) => !runsAlone(job)), runIfInTime, cores);

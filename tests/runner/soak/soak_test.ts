@@ -15,7 +15,11 @@ const noRecord = { has: () => false, add() {} };
 
 Deno.test("a full round has every file with all seeds, the longest forms, and Node", () => {
   const files = testFiles(), jobs = fullJobs(files);
-  assert(jobs.every(({ env }) => env?.ROOKERY_SEEDS === "all"));
+  assert(
+    jobs.every(({ env }) =>
+      env?.ROOKERY_SEEDS === "all" || env?.ROOKERY_MACHINES
+    ),
+  );
   assert.equal(new Set(jobs.map(({ name }) => name)).size, jobs.length);
   assert.deepEqual(
     new Set(jobs.flatMap(({ paths, isOnNode }) => isOnNode ? [] : paths)),
@@ -93,16 +97,19 @@ Deno.test(
     execFileSync("git", ["init", "--quiet"], { cwd });
     Deno.mkdirSync(`${cwd}/tests`);
     Deno.writeTextFileSync(`${cwd}/.gitignore`, "dist/");
-    const runs = async ({ failed = 0, filter = "", seeds = "one" } = {}) => {
+    const runs = async (
+      { failed = 0, output = "", filter = "", seeds = "one" } = {},
+    ) => {
       const results = await round([jobAt("tests/a.ts")], seeds, {
         passes: new Progress(root, filter).roundWith(seeds),
-        run: (job: Job) => ended(job, failed),
+        run: (job: Job) => ended(job, failed, output),
       });
       return results.length > 0;
     };
     assert.equal(new Progress(root, "").lastSeeds(), undefined);
     assert(await runs({ failed: 1 }));
     assert.equal(new Progress(root, "").lastSeeds(), "one");
+    assert(await runs({ output: "Skipping the tests that need erl\n" }));
     assert(await runs());
     write("tests/b.ts");
     write("README.md");
@@ -151,8 +158,8 @@ function jobAt(name: string): Job {
   return { name, tier: "rest", paths: [name] };
 }
 
-function ended(job: Job, failed = 0): Promise<Result> {
+function ended(job: Job, failed = 0, output = ""): Promise<Result> {
   const cpu = { own: 1, children: 0 };
   const counts = { passed: 3, failed, skipped: 0 };
-  return Promise.resolve({ job, seconds: 1, cpu, output: "", ...counts });
+  return Promise.resolve({ job, seconds: 1, cpu, output, ...counts });
 }
