@@ -3,7 +3,7 @@
  *
  *     deno task --cwd src/npm tests FOLDER FILE...      writes FOLDER/NAME.js for each NAME.ts
  *
- * Where tests use Deno's own API, they get tests/runtimes/deno_api.ts instead.
+ * NODE_PATH names the folder with the packages. Where tests use Deno's own API, they get tests/runtimes/deno_api.ts instead.
  *
  * @module
  */
@@ -75,11 +75,7 @@ await esbuild.build({
   sourcemap: "linked",
   // `pg` works without its native part.
   external: ["bun:test", "pg-native"],
-  // NODE_PATH has the packages that only tests need.
-  nodePaths: [
-    `${import.meta.dirname}/node_modules`,
-    Deno.env.get("NODE_PATH") ?? [],
-  ].flat(),
+  nodePaths: [Deno.env.get("NODE_PATH")!],
   plugins: [ownModules, files],
   logLevel: "warning",
 });

@@ -7,6 +7,7 @@
  * @module
  */
 import config from "../../deno.json" with { type: "json" };
+import { versionsMin } from "../ports/old_runtime.ts";
 
 export interface Module {
   /** Its key in `exports`, such as `./otp`. */
@@ -28,8 +29,6 @@ export const modules: readonly Module[] = Object.entries(config.exports)
 /** The oldest version whose internals Rookery can use. tests/npm runs tests with it. */
 export const xstateMin = "5.22.1";
 
-export const nodeMin = 26;
-
 const peerDependencies = { xstate: `^${xstateMin}`, pg: "^8.11.0" };
 
 // The range includes old versions, so that most programs need no second copy. src/metrics/registered.ts copes with one.
@@ -50,7 +49,7 @@ export function manifestOf(folder: string): object {
     keywords: ["actor", "cluster", "erlang", "otp", "supervisor", "xstate"],
     license: config.license,
     type: "module",
-    engines: { node: `>=${nodeMin}` },
+    engines: { node: `>=${versionsMin.Node}` },
     bin: { [name]: `${folder}rookery.js` },
     exports: Object.fromEntries(modules.map(({ path, file, source }) => [path, {
       types: `./${folder}types/${source.slice(2).replace(/\.ts$/, ".d.ts")}`,
@@ -63,12 +62,16 @@ export function manifestOf(folder: string): object {
   };
 }
 
-/** The package.json of the repository. npm runs `prepare` in its clone. */
+/** The package.json of the repository. npm runs `prepare` in its clone, twice. */
 export function repositoryManifest(): object {
   return {
     ...manifestOf("dist/npm/"),
     files: ["dist/npm"],
-    scripts: { prepare: "npx -y deno@2.9.6 task npm" },
+    // A task of the root would first download the packages of all tests.
+    scripts: {
+      prepare:
+        `npx -y deno@${versionsMin.Deno} task --cwd src/npm build --if-changed`,
+    },
   };
 }
 

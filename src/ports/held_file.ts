@@ -9,7 +9,7 @@ export interface HeldFile {
   statSync(): {
     readonly nlink: number | null;
     readonly mtime: Date | null;
-    /** Deno 2.9.6 reports only whole seconds. */
+    /** Deno reports only whole seconds. */
     readonly ctime: Date | null;
   };
   close(): void;

@@ -12,7 +12,7 @@ const sources = filesUnder(["actors", "src", "docs/tour", "mod.ts", "main.ts"])
 /** Imports `Worker` from `node:worker_threads`. */
 const worker = "src/durable/store/sqlite/sqlite_store.ts";
 
-/** What Deno 2.9 has and Node 26.0 or Bun 1.4 lacks, as far as a program like this one could use it. */
+/** What Deno 2.9 has and Node 26.0 or Bun 1.5 lacks, as far as a program like this one could use it. */
 const lacking =
   /\.(?:sumPrecise|textStream)\b|\b(?:EventSource|Worker|reportError|localStorage)\b/g;
 

@@ -29,8 +29,7 @@ async function warningsOfPool(options: object): Promise<string> {
 const none = /^$/;
 
 Deno.test({
-  name:
-    "a store opens with each kind of certificate that the runtime can verify, and refuses a pool with an authority on Deno",
+  name: "a store opens with each kind of certificate, by a URL or a pool",
   ignore: needs("postgres", "openssl"),
 }, async () => {
   await using server = await PostgresServer.start();
@@ -44,9 +43,7 @@ Deno.test({
   const unchecked = verified.replace("verify-full", "no-verify");
   for (const identity of [own, issue({ by: root }), old]) {
     await server.secure(identity);
-    if (identity === old && "Deno" in globalThis) {
-      await assert.rejects(warningsOf(verified), /certificate has version 1/);
-    } else assert.match(await warningsOf(verified), none);
+    assert.match(await warningsOf(verified), none);
   }
   assert.match(await warningsOf(unchecked), none);
   for (const connectionString of [url, unchecked]) {
@@ -57,9 +54,7 @@ Deno.test({
     ssl: { ca: [Buffer.from(ca)] },
   }];
   for (const options of pools) {
-    const opened = warningsOfPool(options);
-    if ("Deno" in globalThis) await assert.rejects(opened, /URL.*DENO_CERT/);
-    else assert.match(await opened, none);
+    assert.match(await warningsOfPool(options), none);
   }
 
   for (const text of ["", "not PEM", root.cert.replace(/\n.{8}/, "\n")]) {

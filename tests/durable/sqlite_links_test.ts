@@ -1,5 +1,5 @@
 /**
- * SQLite stores behind symbolic links. Deno refuses those since 2.9.7, so tests/runtimes/newest_deno_test.ts runs this too.
+ * SQLite stores behind symbolic links. Deno refuses a path with one.
  *
  * @module
  */

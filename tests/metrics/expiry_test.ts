@@ -6,7 +6,7 @@ import { simulation } from "rookery/sim";
 import { expiryOf } from "../../src/problems/detectors/expiry.ts";
 import { lifetimesOf } from "../../src/ports/tcp/x509/lifetimes.ts";
 import type { World } from "../../src/ports/world.ts";
-import { authority, chain, issue } from "../support/certificates.ts";
+import { authority, chain, curve, issue } from "../support/certificates.ts";
 import { HttpPorts } from "../support/http_ports.ts";
 import { needs } from "../support/needs.ts";
 
@@ -142,6 +142,21 @@ Deno.test({
     Math.round((it.toMs - it.fromMs) / dayMs)
   );
   assert.deepEqual(days, [90, 200, 400]);
+});
+
+Deno.test({
+  name: "issuers count also if Deno can't verify their kind of signature",
+  ignore,
+}, () => {
+  const pss = "-sigopt rsa_padding_mode:pss -sigopt rsa_pss_saltlen:digest";
+  for (const [key, signing] of [[curve("P-521"), ""], ["rsa:1024", pss]]) {
+    const by = authority({ key, signing, days: 400 });
+    const ca = chain(authority({ key, signing, days: 900 }), by).cert;
+    const days = lifetimesOf({ ...issue({ by, signing }), ca }).map((it) =>
+      Math.round((it.toMs - it.fromMs) / dayMs)
+    );
+    assert.deepEqual(days, [90, 400], key);
+  }
 });
 
 Deno.test("certificates that are renewed on schedule cause no advice", () => {

@@ -9,16 +9,21 @@ import { documents, linksOf } from "../architecture/documents.ts";
 import { root } from "../architecture/source.ts";
 import { developCounter } from "../examples/new_project.ts";
 import { greetEachOther } from "../examples/town.ts";
-import { needs } from "../support/needs.ts";
+import { needs, whereIs } from "../support/needs.ts";
 import { loneHost } from "../support/netns.ts";
 import { startRegistry } from "./jsr_registry.ts";
+import { oldDenoCache } from "./old_deno.ts";
 
 const deno = Deno.execPath();
+
+/** Deno 2.9.6. Later versions publish through version 0.16 of the npm package `jsr`, with which Rookery is untested. */
+const publisher = "deno296";
+
 const cli = "jsr:@rookery/rookery/cli";
 const decoder = new TextDecoder();
 
 Deno.test("the package works from JSR", {
-  ignore: needs("ip", "curl"),
+  ignore: needs("ip", "curl", publisher),
 }, async (test) => {
   await using made = new AsyncDisposableStack();
   const registry = made.use(startRegistry());
@@ -31,8 +36,8 @@ Deno.test("the package works from JSR", {
   // This refuses slow types and banned syntax, and the registry applies the rules of JSR's server.
   await run("publish --token=mock --allow-dirty --no-provenance --no-check", {
     cwd: root,
-    env: { JSR_URL: registry.url },
-  });
+    env: { JSR_URL: registry.url, DENO_DIR: oldDenoCache() },
+  }, whereIs(publisher));
   const { files } = registry.packages.get(config.name)!.get(config.version)!;
 
   await test.step("it has every file that its README links to", () => {
@@ -111,8 +116,9 @@ Deno.test("the package works from JSR", {
 async function run(
   words: string,
   options: Deno.CommandOptions,
+  program = deno,
 ): Promise<string> {
-  const { success, stdout, stderr } = await new Deno.Command(deno, {
+  const { success, stdout, stderr } = await new Deno.Command(program, {
     ...options,
     args: words.split(" "),
   }).output();

@@ -1,42 +1,33 @@
 import assert from "node:assert/strict";
-import { type NodeEvent, startNode } from "rookery";
-import { simulation } from "rookery/sim";
-import { isDenoSince, problemOfDeno } from "../../src/ports/old_runtime.ts";
+import { runtimeProblem } from "../../src/ports/old_runtime.ts";
 
-Deno.test("versions of Deno before 2.7.14 are too old", () => {
-  for (const version of ["1.46.3", "2.4.4", "2.6.8", "2.7.1", "2.7.9"]) {
-    assert(
-      problemOfDeno(version)!.includes(
-        `2.7.14 or later, and this is ${version}.`,
-      ),
-    );
-  }
-  for (
-    const version of ["2.7.14", "2.7.14+1a2b3c", "2.9.6", "2.10.0", "10.0.0"]
-  ) {
-    assert.equal(problemOfDeno(version), undefined, version);
-  }
-});
+const runtimes = [
+  ["Deno", "2.9.10", ["1.46.3", "2.7.14", "2.9.6", "2.9.9"], [
+    "2.9.10",
+    "2.9.10+1a2b3c",
+    "2.10.0",
+    "10.0.0",
+  ]],
+  ["Bun", "1.5", ["0.8.1", "1.4.5", "1.4.20"], ["1.5.0", "1.10.0", "2.0.0"]],
+  ["Node", "26", ["8.17.0", "22.20.0", "25.9.0"], ["26.0.0", "100.0.0"]],
+] as const;
 
-Deno.test("versions of Deno are compared as numbers, and Node is none", () => {
-  const isDeno = "Deno" in globalThis;
-  assert.deepEqual(
-    ["2.9.6", "2.8.10", "2.100.0", "10.0.0"].map(isDenoSince),
-    [isDeno, isDeno, false, false],
-  );
-});
-
-Deno.test("a node on an old runtime says so before anything else, and starts", async () => {
-  const sim = simulation({ seed: 1 }), events: NodeEvent[] = [];
-  const runtimeProblem = problemOfDeno("2.6.8")!;
-  const world = { ...sim.host("10.0.0.1"), runtimeProblem };
-  const node = await sim.settle(
-    startNode({}, world, (event) => events.push(event)),
-  );
-  assert.partialDeepStrictEqual(events[0], {
-    type: "distribution_warning",
-    reason: "old_runtime",
-    message: runtimeProblem,
+for (const [name, oldest, refused, accepted] of runtimes) {
+  Deno.test(`versions of ${name} before ${oldest} are too old`, () => {
+    // Deno and Bun also report a version of Node.
+    const problemOf = (version: string) =>
+      runtimeProblem({ node: "24.0.0", [name.toLowerCase()]: version });
+    for (const version of refused) {
+      assert.equal(
+        problemOf(version)?.split(". ")[0],
+        `Rookery needs ${name} ${oldest} or later, but this is ${name} ${version}`,
+      );
+    }
+    assert.deepEqual(accepted.filter(problemOf), []);
   });
-  await sim.settle(node.stop());
+}
+
+Deno.test("neither a browser nor the runtime of the tests is too old", () => {
+  assert.equal(runtimeProblem({}), undefined);
+  assert.equal(runtimeProblem(), undefined);
 });

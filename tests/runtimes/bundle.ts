@@ -4,7 +4,9 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
+import { nodeAsDeno } from "./on_node/install.ts";
 
 const root = fileURLToPath(new URL("../../", import.meta.url));
 
@@ -13,19 +15,13 @@ export interface Bundles extends AsyncDisposable {
   readonly folder: string;
 }
 
-/**
- * @param files Paths from the root of the project.
- * @param packages A folder with further packages, besides those of the npm package.
- */
-export async function bundle(
-  files: readonly string[],
-  packages?: string,
-): Promise<Bundles> {
+/** @param files Paths from the root of the project. */
+export async function bundle(files: readonly string[]): Promise<Bundles> {
   const folder = await Deno.makeTempDir({ prefix: "rookery-bundles-" });
   const { success, stderr } = await new Deno.Command(Deno.execPath(), {
     args: ["task", "--quiet", "--cwd", "src/npm", "tests", folder, ...files],
     cwd: root,
-    env: packages ? { NODE_PATH: packages } : {},
+    env: { NODE_PATH: `${dirname(nodeAsDeno())}/node_modules` },
   }).output();
   assert(success, new TextDecoder().decode(stderr));
   return {

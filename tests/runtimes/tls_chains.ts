@@ -23,8 +23,6 @@ export interface Row {
   readonly isGood: boolean;
   /** Runtimes whose own TLS doesn't support this good chain. */
   readonly except?: readonly string[];
-  /** The runtime that can't verify this good chain, and so must refuse it. */
-  readonly refusedBy?: string;
 }
 
 export function chains(): readonly Row[] {
@@ -53,13 +51,10 @@ function ofEachShape(): readonly Row[] {
   const unusual = [...ofServer, "basicConstraints=DER:30:03:01:01:01"];
   return [
     good("direct", direct),
-    { ...good("version 1", issue({ by: root, ...v1 })), refusedBy: "deno" },
+    good("version 1", issue({ by: root, ...v1 })),
     good("trusted itself", own, own.cert),
     good("intermediate", chain(leaf, middle)),
-    {
-      ...good("version 1 behind an intermediate", behind(middle, [])),
-      refusedBy: "deno",
-    },
+    good("version 1 behind an intermediate", behind(middle, [])),
     good("out of order", chain(leaf, root, middle)),
     good("intermediate in ca", leaf, middle.cert + root.cert),
     {

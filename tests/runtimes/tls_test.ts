@@ -81,7 +81,7 @@ Deno.test({
       const wrong = dials.filter(({ name, row, client }) =>
         !row.except?.includes(runtime) &&
         heard.has(name) !==
-          (isTrusted(row, client) && row.refusedBy !== runtime)
+          isTrusted(row, client)
       );
       assert.deepEqual(wrong.map(({ name }) => name), []);
     });

@@ -1,7 +1,7 @@
 /**
  * An HTTP server for Bun, with the interface that Node's has.
  *
- * In Bun 1.4, node:http reports a connection when its first request has arrived, so silent clients would escape the
+ * In Bun, node:http reports a connection when its first request has arrived, so silent clients would escape the
  * limit of connections. Here node:net or node:tls accepts connections, and node:http parses what they send. It applies
  * no time limits then, so this file does.
  *

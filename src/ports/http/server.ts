@@ -1,7 +1,7 @@
 /**
  * An HTTP server on node:http and node:https, which need only `--allow-net`.
  *
- * `Deno.serve` (2.9.6) waits forever for the rest of a header or body, limits neither connections nor headers, and
+ * `Deno.serve` waits forever for the rest of a header or body, limits neither connections nor headers, and
  * keeps idle connections open. node:http has options for all of that, TLS handshakes included.
  * `tests/ports/http/server_test.ts` checks each one.
  *

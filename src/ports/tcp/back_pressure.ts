@@ -1,5 +1,5 @@
 /**
- * Reaches the connection under a TLS socket of Deno 2.9.6. Such a socket reads on while it is paused, and reports a reset
+ * Reaches the connection under a TLS socket of Deno. Such a socket reads on while it is paused, and reports a reset
  * as a regular end. Only a private handle leads there; `tests/ports/tcp/tls_test.ts` fails if that changes.
  *
  * @module

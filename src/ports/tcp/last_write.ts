@@ -15,7 +15,7 @@ import { letsPass } from "../rejections.ts";
 
 /** Node's and Bun's handle of a socket. */
 interface Handle {
-  /** Bytes of unconfirmed writes on Node, and unsent bytes on Bun from 1.5 on. */
+  /** Bytes of unconfirmed writes on Node, and unsent bytes on Bun. */
   readonly writeQueueSize?: number;
   /** On Node, the connection under TLS. */
   readonly _parent?: Handle;
@@ -36,9 +36,6 @@ interface DenoCore {
 
 /** Writes bytes behind all earlier ones. Returns whether the system has them all. */
 export type LastWrite = (bytes: Uint8Array) => boolean;
-
-/** What any system takes at once, for runtimes that don't tell how much it has taken. */
-const AT_ONCE_BYTES = 49_152;
 
 /** Keep-alives leave once a second. A longer silence shows that the event loop is being blocked. */
 const SILENT_MS_MAX = 1_200;
@@ -113,10 +110,7 @@ function directWrite(socket: Socket): LastWrite {
       if (!bun && handle.writeQueueSize !== 0) return false;
       socket._write(bytes, "buffer" as never, () => {});
     }
-    const { writeQueueSize } = handle._parent ?? handle;
-    return writeQueueSize === undefined
-      ? socket.writableLength + bytes.length <= AT_ONCE_BYTES
-      : writeQueueSize === 0;
+    return (handle._parent ?? handle).writeQueueSize === 0;
   };
 }
 

@@ -1,7 +1,7 @@
 /**
  * Connects a listener to itself, to check that it still accepts connections.
  *
- * In Deno 2.9.6, once a process has run out of file descriptors, listeners of node:net and node:http never accept again
+ * In Deno, once a process has run out of file descriptors, listeners of node:net and node:http never accept again
  * and emit no error. Only binding again helps.
  *
  * @module

@@ -2,7 +2,7 @@
  * Converts errors of the platform into the failures of `world.ts`.
  *
  * For a failed send, Deno reports `UNKNOWN` where Node reports ENETUNREACH, EHOSTUNREACH, ENODEV, EACCES or EPERM. For
- * each failed join, it reports `EINVAL` (Deno 2.9.6). The table has the most likely meaning.
+ * each failed join, it reports `EINVAL`. The table has the most likely meaning.
  *
  * @module
  */

@@ -3,9 +3,8 @@
  *
  * @module
  */
-import type { X509Certificate } from "node:crypto";
-import { attempt } from "../tls.ts";
-import { hasSigned, readCertificates } from "./certificates.ts";
+import { X509Certificate } from "node:crypto";
+import { attempt, certificatesOf } from "../tls.ts";
 
 interface Lifetime {
   /** The name of an authority; undefined for the node's own certificate. */
@@ -37,15 +36,25 @@ export function lifetimesOf(
 }
 
 function chainOf({ cert, ca = "" }: Texts): readonly X509Certificate[] {
-  const all = readCertificates(cert + ca);
+  const all = certificatesOf(cert + ca)
+    .flatMap((pem) => attempt(() => new X509Certificate(pem)) ?? []);
   const latestFirst = all.toSorted((a, b) =>
     Date.parse(b.validTo) - Date.parse(a.validTo)
   );
   const chain = new Set(all.slice(0, 1));
-  for (const one of chain) {
-    chain.add(latestFirst.find((by) => hasSigned(by, one)) ?? one);
-  }
+  for (const one of chain) chain.add(issuerOf(one, latestFirst) ?? one);
   return [...chain];
+}
+
+/** Deno verifies only the commonest kinds of signature. For the others, the issuer's name and key identifier decide. */
+function issuerOf(
+  one: X509Certificate,
+  all: readonly X509Certificate[],
+): X509Certificate | undefined {
+  const named = all.filter((by) => attempt(() => one.checkIssued(by)));
+  const verified = named.find((by) => attempt(() => one.verify(by.publicKey)));
+  // A root names itself, and may share that name with other roots.
+  return verified ?? (named.includes(one) ? undefined : named[0]);
 }
 
 function nameOf(one: X509Certificate): string {
