@@ -20,5 +20,10 @@ Uint8Array.prototype.toBase64 ??= function (this: Uint8Array): string {
 Uint8Array.fromBase64 ??= (text: string): Uint8Array<ArrayBuffer> =>
   Uint8Array.from(atob(text), (character) => character.charCodeAt(0));
 
+Error.isError ??= (value: unknown): value is Error => value instanceof Error;
+
+RegExp.escape ??= (text: string): string =>
+  text.replace(/[\\^$.*+?()[\]{}|/]/g, "\\$&");
+
 // The decoder only lists this class, so its name must exist.
 Reflect.set(globalThis, "Float16Array", globalThis.Float16Array);

@@ -201,7 +201,7 @@ export interface ProcessGroups {
   /** Returns the names of all groups in this scope that have at least one member. */
   groups(): readonly Term[];
   /** Calls `onChange` whenever processes join or leave a group. Returns a function that unsubscribes. */
-  watch(onChange: (change: GroupChange) => void): () => void;
+  watch(onChange: (change: GroupChange) => void): (() => void) & Disposable;
 }
 
 export { ActorError, type ActorErrorCode } from "./actor_error.ts";

@@ -76,7 +76,10 @@ export type FunctionModules = Readonly<
 /** A Phoenix.PubSub that this node shares with Elixir nodes. */
 export interface PubSub<Received, Sent = Received> {
   /** Calls `listener` for each message on the topic, from any node. Returns a function that unsubscribes. */
-  subscribe(topic: string, listener: (message: Received) => void): () => void;
+  subscribe(
+    topic: string,
+    listener: (message: Received) => void,
+  ): (() => void) & Disposable;
   /**
    * Sends a message to all subscribers of the topic, on all nodes. Returns `false` if messages are queuing up, in which
    * case you should wait before you send more.

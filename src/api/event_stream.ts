@@ -6,6 +6,7 @@
 
 import { EventQueue } from "./event_queue.ts";
 import { callListener } from "../xstate/triggers.ts";
+import { disposable } from "../protocol/general/disposable.ts";
 
 /** Number of events held for a slow iteration. Beyond it, the oldest are dropped. */
 export const queuedEventsMax = 1_024;
@@ -58,7 +59,7 @@ export class EventStream<Event> implements AsyncIterable<Event> {
    * Calls `listener` for each event, and returns a function that unsubscribes it. The first subscriber also receives
    * earlier events.
    */
-  subscribe(listener: (event: Event) => void): () => void {
+  subscribe(listener: (event: Event) => void): (() => void) & Disposable {
     const early = this.#takeEarly();
     const catchUp = () => {
       while (early.length > 0) this.#call(listener, early.shift()!);
@@ -69,10 +70,11 @@ export class EventStream<Event> implements AsyncIterable<Event> {
       catchUp();
       return listener(event);
     });
-    return () => {
+    const unsubscribe = (): void => {
       early.length = 0;
       stop();
     };
+    return disposable(unsubscribe, unsubscribe);
   }
 
   /** Iterates over the events. The first subscriber also receives earlier events. */

@@ -13,6 +13,7 @@ import type { Edits } from "./optimistic.ts";
 import { notify } from "./platform.ts";
 import { type Snapshot, withFields } from "./snapshot.ts";
 import type { Observable, Rendered } from "./types.ts";
+import { subscriptionOf } from "../protocol/general/disposable.ts";
 
 /**
  * Returns a store for server-side rendering. The store shows `snapshot` until its component has hydrated, and then shows
@@ -63,12 +64,12 @@ export function prerendered<Value extends { readonly status: string }>(
     (isLive ? followed.getSnapshot() : first) as Value | undefined;
   return {
     getSnapshot,
-    subscribe(given): { unsubscribe(): void } {
+    subscribe(given): { unsubscribe(): void } & Disposable {
       const observer = observerOf(given);
       // A component that awaits stays subscribed, while the actor belongs to all of the server's requests.
       if (first && actor.platform.isServer) {
         if (typeof given === "function") notify(() => given(getSnapshot()));
-        return { unsubscribe(): void {} };
+        return subscriptionOf(() => {});
       }
       const inner: { unsubscribe(): void }[] = [];
       let hasEnded = false;
@@ -112,7 +113,7 @@ export function prerendered<Value extends { readonly status: string }>(
         if (hasEnded) unsubscribe();
       }, 0);
       if (typeof given === "function") notify(() => given(getSnapshot()));
-      return { unsubscribe };
+      return subscriptionOf(unsubscribe);
     },
   };
 }

@@ -32,7 +32,7 @@ export interface TreeClock {
 }
 
 /** A running supervision tree, as {@linkcode startTree} returns it. */
-export interface Tree {
+export interface Tree extends Disposable {
   readonly root: AnyRef;
   /** The history of the starts, stops, crashes and restarts of the tree's actors. */
   readonly lifecycle: Lifecycle;
@@ -83,5 +83,6 @@ export function startTree(
       return closed;
     },
     stop: () => terminate(root),
+    [Symbol.dispose]: () => terminate(root),
   };
 }

@@ -65,7 +65,7 @@ export function reporter(
   if (!onError) return publish;
   return (error, during) => {
     // `onError` may throw or reject too.
-    new Promise((resolve) => resolve(onError(error, during))).catch((own) => {
+    Promise.try(onError, error, during).catch((own) => {
       publish(error, during);
       publish(own, { operation: "onError" });
     });

@@ -153,8 +153,9 @@ export class SimNetwork {
   }
 
   /** Calls `see` whenever a datagram is sent, delivered, duplicated or dropped. Returns a function that stops watching. */
-  watch(see: (event: NetworkEvent) => void): () => void {
-    return this.#tally.watch(see);
+  watch(see: (event: NetworkEvent) => void): (() => void) & Disposable {
+    const stop = this.#tally.watch(see);
+    return Object.assign(stop, { [Symbol.dispose]: stop });
   }
 
   #carry(datagram: Datagram, from: HostStack): void {

@@ -148,11 +148,12 @@ export class Lifecycle {
    * If a listener causes a second event, that event is reported at once, so other listeners may get it before the first.
    * Compare the events' `sequence` to find their true order.
    */
-  subscribe(listener: LifecycleListener): () => void {
+  subscribe(listener: LifecycleListener): (() => void) & Disposable {
     // The same function may subscribe again.
     const own: LifecycleListener = (event, ref) => listener(event, ref);
     this.#listeners.add(own);
-    return () => void this.#listeners.delete(own);
+    const stop = (): void => void this.#listeners.delete(own);
+    return Object.assign(stop, { [Symbol.dispose]: stop });
   }
 
   /**
