@@ -45,7 +45,7 @@ import { subscriptionOf } from "../protocol/general/disposable.ts";
 export function prerendered<Value extends { readonly status: string }>(
   source: { getSnapshot(): Value | undefined },
   snapshot: Rendered<NoInfer<Value>> | undefined,
-): Observable<Value | undefined> {
+): Observable<Value | undefined, Disposable> {
   const followed = source as unknown as RemoteActor | Edits;
   const edits = "actor" in followed ? followed : undefined;
   const actor = edits?.actor ?? followed as RemoteActor;
