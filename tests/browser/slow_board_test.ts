@@ -4,6 +4,7 @@ import { fileURLToPath } from "node:url";
 import { launchChromium } from "../support/browser/browser.ts";
 import { nginxBlockIn, startNginx } from "../support/browser/nginx.ts";
 import { slowLinkTo } from "../support/browser/slow_link.ts";
+import { bundled } from "../support/bundled.ts";
 import { eventually } from "../support/eventually.ts";
 import { freePort } from "../support/free_port.ts";
 import { needs } from "../support/needs.ts";
@@ -46,7 +47,7 @@ async function startSite(made: AsyncDisposableStack) {
   const ports = [freePort(), freePort()], front = freePort();
   const names = ["a@127.0.0.1", "b@127.0.0.1"], epmd = `${freePort()}`;
   async function start(at: number): Promise<Deno.ChildProcess> {
-    const program = pathOf("../support/browser/board_replica.ts"),
+    const program = bundled("tests/support/browser/board_replica.ts"),
       port = ports[at]!;
     const args = [
       "run",

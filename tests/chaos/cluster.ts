@@ -5,7 +5,7 @@
  */
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import { fileURLToPath } from "node:url";
+import { bundled } from "../support/bundled.ts";
 import { freePort } from "../support/free_port.ts";
 import { patienceMs, RunningProcess } from "../support/netns_process.ts";
 import type { Database } from "./database.ts";
@@ -190,7 +190,7 @@ export class Cluster implements AsyncDisposable {
       Deno.execPath(),
       "run",
       "--allow-all",
-      fileURLToPath(new URL("replica.ts", import.meta.url)),
+      bundled("tests/chaos/replica.ts"),
       JSON.stringify(options),
     ], { input: true, env: skewed(options.skewMs) });
     this.replicas.push({ name, node, process });

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { fileURLToPath } from "node:url";
+import { bundled } from "../support/bundled.ts";
 import { freePort } from "../support/free_port.ts";
 import { textLines } from "../cli/text_lines.ts";
 
-const main = fileURLToPath(new URL("../../main.ts", import.meta.url));
+const main = bundled("main.ts");
 
 /** Settings of a node that needs only loopback, with a key that must not be printed. */
 function file(more: object = {}, { retry = 5, port = 16_667 } = {}): string {

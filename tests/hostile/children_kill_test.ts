@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
-import { fileURLToPath } from "node:url";
 import { startNode } from "rookery";
+import { bundled } from "../support/bundled.ts";
 import { eventually } from "../support/eventually.ts";
 import { needs } from "../support/needs.ts";
 import { patienceMs, RunningProcess } from "../support/netns_process.ts";
 import { PostgresServer, sql } from "../support/postgres.ts";
 import { hostFamily, lease_ms, settings } from "./children_node.ts";
 
-const program = fileURLToPath(new URL("children_node.ts", import.meta.url));
+const program = bundled("tests/hostile/children_node.ts");
 
 Deno.test({
   name:

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { fileURLToPath } from "node:url";
 // Downloads what the program imports: where it runs there is no network.
 import "./durable_databases_node.ts";
+import { bundled } from "../support/bundled.ts";
 import { needs } from "../support/needs.ts";
 import { loneHost, type RunningProcess } from "../support/netns.ts";
 import { PostgresServer, sql } from "../support/postgres.ts";
@@ -20,7 +20,7 @@ Deno.test(
       const node = host.spawn([
         Deno.execPath(),
         ...["run", "--allow-net", "--allow-read", "--allow-write"],
-        fileURLToPath(new URL("durable_databases_node.ts", import.meta.url)),
+        bundled("tests/hostile/durable_databases_node.ts"),
         types[at]!,
         `${urls[at]}?host=${server.folder}`,
       ], { input: true });

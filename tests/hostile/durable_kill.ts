@@ -8,6 +8,7 @@ import { fileURLToPath } from "node:url";
 // Downloads what the programs import: where they run there is no network.
 import type { Result } from "./durable_kill_caller.ts";
 import "./durable_kill_node.ts";
+import { bundled } from "../support/bundled.ts";
 import type { Host, RunningProcess } from "../support/netns.ts";
 
 /** How long nodes are killed, in seconds. `deno task soak` takes a minute. */
@@ -60,9 +61,8 @@ export class Actors implements AsyncDisposable {
   async host(host: Host): Promise<RunningProcess> {
     const permissions = ["--allow-net", "--allow-read", "--allow-write"];
     const log = `${this.#folder}/work`;
-    const node = host.spawn(
-      command("durable_kill_node.ts", permissions, this.#store, log),
-    );
+    const program = bundled("tests/hostile/durable_kill_node.ts");
+    const node = host.spawn(command(program, permissions, this.#store, log));
     await node.waitFor(/^hosting/);
     return node;
   }
@@ -73,8 +73,9 @@ export class Actors implements AsyncDisposable {
     seconds: number,
     fail: () => Promise<void>,
   ): Promise<Result & { readonly repeatedRuns: number }> {
+    const program = new URL("durable_kill_caller.ts", import.meta.url);
     const caller = host.spawn(
-      command("durable_kill_caller.ts", ["--allow-net"], `${seconds}`),
+      command(fileURLToPath(program), ["--allow-net"], `${seconds}`),
     );
     await caller.waitFor(/^calling/);
     await fail();
@@ -106,10 +107,9 @@ export class Actors implements AsyncDisposable {
 }
 
 function command(
-  program: string,
+  file: string,
   permissions: readonly string[],
   ...args: readonly string[]
 ): readonly string[] {
-  const file = fileURLToPath(new URL(program, import.meta.url));
   return [Deno.execPath(), "run", "--no-check", ...permissions, file, ...args];
 }

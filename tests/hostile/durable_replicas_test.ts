@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { fileURLToPath } from "node:url";
 import { setTimeout as sleep } from "node:timers/promises";
 // Downloads what the program imports: where it runs there is no network.
 import "./durable_replica.ts";
+import { bundled } from "../support/bundled.ts";
 import { eventually } from "../support/eventually.ts";
 import { needs } from "../support/needs.ts";
 import { type Host, loneHost, type RunningProcess } from "../support/netns.ts";
@@ -155,7 +155,7 @@ class Replicas {
         "--allow-read",
         "--allow-write",
       ],
-      fileURLToPath(new URL("durable_replica.ts", import.meta.url)),
+      bundled("tests/hostile/durable_replica.ts"),
       `${withPort(this.#url, pooler.port)}?host=${server.folder}`,
       this.#mode,
     ], { input: true });

@@ -1,8 +1,7 @@
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import { fileURLToPath } from "node:url";
-import { RookeryNode } from "../support/beam/rookery_node.ts";
+import { driverCommand, RookeryNode } from "../support/beam/rookery_node.ts";
 import { eventually } from "../support/eventually.ts";
 import { needs } from "../support/needs.ts";
 import { segment } from "../support/netns.ts";
@@ -14,8 +13,7 @@ const everyMs = 500;
 const slackMs = 2_500;
 
 const keys = Array.from({ length: 18 }, (_, key) => `${key}`);
-const driver = new URL("../support/beam/driver.ts", import.meta.url);
-const command = [Deno.execPath(), "run", "-A", fileURLToPath(driver)];
+const command = driverCommand("-A");
 
 /** Writes notes to all boards, and knows which ones were acknowledged, and when. */
 class Writers {

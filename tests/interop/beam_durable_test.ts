@@ -1,15 +1,10 @@
 import assert from "node:assert/strict";
-import { fileURLToPath } from "node:url";
 import { secret } from "../support/account.ts";
 import { Beam } from "../support/beam/beam.ts";
-import { PlainNode } from "../support/beam/rookery_node.ts";
+import { driverCommand, PlainNode } from "../support/beam/rookery_node.ts";
 import { needs } from "../support/needs.ts";
 import { segment } from "../support/netns.ts";
 import { assertNoCrash } from "./beam_pair.ts";
-
-const driver = fileURLToPath(
-  new URL("../support/beam/driver.ts", import.meta.url),
-);
 
 Deno.test({
   name:
@@ -26,7 +21,7 @@ Deno.test({
   const start = async (host: number): Promise<PlainNode> => {
     const rookery = made.use(
       await PlainNode.start(lan.host(host), {
-        command: [Deno.execPath(), "run", "-A", driver],
+        command: driverCommand("-A"),
         durable: { store: `${folder}/accounts.db` },
       }),
     );

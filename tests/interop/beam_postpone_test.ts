@@ -1,12 +1,8 @@
 import assert from "node:assert/strict";
-import { fileURLToPath } from "node:url";
 import { kinds } from "../postpone/cluster.ts";
+import { driverCommand } from "../support/beam/rookery_node.ts";
 import { needs } from "../support/needs.ts";
 import { assertNoCrash, connectedPair } from "./beam_pair.ts";
-
-const driver = fileURLToPath(
-  new URL("../support/beam/driver.ts", import.meta.url),
-);
 
 Deno.test({
   name:
@@ -20,7 +16,7 @@ Deno.test({
   );
   const { beam, rookery, nodeAtom } = made.use(
     await connectedPair({}, {
-      command: [Deno.execPath(), "run", "-A", driver],
+      command: driverCommand("-A"),
       durable: { store: `${folder}/shops.db` },
     }),
   );

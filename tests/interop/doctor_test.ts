@@ -8,7 +8,7 @@ import { fileURLToPath } from "node:url";
 import type { Finding } from "../../src/protocol/doctor/finding.ts";
 import { needs } from "../support/needs.ts";
 import { type Host, loneHost, segment } from "../support/netns.ts";
-import { NodeProcess, program } from "../support/node_process.ts";
+import { bundledProgram, NodeProcess } from "../support/node_process.ts";
 
 const ignore = needs("ip");
 const cookie = "the cookie of this test";
@@ -385,7 +385,7 @@ async function ran(
   args: readonly string[],
   permissions: readonly string[] = ["--allow-net"],
 ) {
-  const [deno, run, , main] = program;
+  const [deno, run, , main] = bundledProgram();
   const command = ["netns", "exec", host.name, deno!, run!];
   const { code, stdout, stderr } = await new Deno.Command("ip", {
     args: [...command, "--no-prompt", ...permissions, main!, ...args],

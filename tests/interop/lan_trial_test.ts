@@ -10,6 +10,7 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { bundle } from "../runtimes/bundle.ts";
+import { bundled } from "../support/bundled.ts";
 import { needs } from "../support/needs.ts";
 import { inFullRun } from "../support/sim_scenario.ts";
 import { Lan, type Runtime } from "./lan/lan.ts";
@@ -63,7 +64,7 @@ function deno({ netOnly }: Parameters<Runtime>[0]): string[] {
     ...[Deno.execPath(), "run", "--quiet", "--no-check", "--allow-net"],
     `--config=${root}/deno.json`,
     ...netOnly ? [] : ["--allow-sys=networkInterfaces"],
-    `${root}/${program}.ts`,
+    bundled(`${program}.ts`),
   ];
 }
 

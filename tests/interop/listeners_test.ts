@@ -1,6 +1,6 @@
 /** The table of faults in the guide to overlays, with real processes. */
 import assert from "node:assert/strict";
-import { fileURLToPath } from "node:url";
+import { bundled } from "../support/bundled.ts";
 import { eventually } from "../support/eventually.ts";
 import { needs } from "../support/needs.ts";
 import {
@@ -11,7 +11,7 @@ import {
 import { PostgresServer } from "../support/postgres.ts";
 import { someOf } from "../support/sim_scenario.ts";
 
-const program = fileURLToPath(new URL("listeners_node.ts", import.meta.url));
+const program = bundled("tests/interop/listeners_node.ts");
 
 function building(lan: Segment) {
   const spawn = (n: number, ...args: string[]) =>

@@ -4,15 +4,15 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { fileURLToPath } from "node:url";
 // Loads the script's dependencies, because the hosts have no network access.
 import "../../mod.ts";
+import { bundled } from "../support/bundled.ts";
 import { needs } from "../support/needs.ts";
 import { type Host, type RunningProcess, segment } from "../support/netns.ts";
 import type { Command, Script } from "./overlay_script.ts";
 
 const ignore = needs("ip", "nft");
-const file = fileURLToPath(new URL("overlay_script.ts", import.meta.url));
+const file = bundled("tests/interop/overlay_script.ts");
 const shared = {
   port: 6666,
   symmetric_key: "32 random characters, not a word",

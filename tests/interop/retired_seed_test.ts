@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { fileURLToPath } from "node:url";
+import { bundled } from "../support/bundled.ts";
 import { needs } from "../support/needs.ts";
 import { type RunningProcess, segment } from "../support/netns.ts";
 
-const main = fileURLToPath(new URL("../../main.ts", import.meta.url));
+const main = bundled("main.ts");
 
 Deno.test({
   name:

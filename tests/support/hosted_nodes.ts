@@ -1,21 +1,15 @@
 /**
- * Runs any number of nodes in one process in a network namespace. Run as a program, this file is that process.
+ * Runs any number of nodes in one process in a network namespace.
  *
  * @module
  */
-import { createInterface } from "node:readline";
-import { stdin } from "node:process";
-import { type Node, type NodeSettings, startNode } from "../../mod.ts";
+import type { NodeSettings } from "../../mod.ts";
+import { bundled } from "./bundled.ts";
 import { eventually } from "./eventually.ts";
+import type { Command } from "./hosted_program.ts";
+// Loads the program's dependencies with the test's, because the host has no network access.
+import "./hosted_program.ts";
 import type { Host, RunningProcess } from "./netns.ts";
-
-interface Command {
-  readonly id: string;
-  /** Without settings, the node stops. */
-  readonly settings?: NodeSettings;
-  /** How long the program computes while the node starts, in ms. */
-  readonly busyMs?: number;
-}
 
 export class HostedNodes {
   readonly process: RunningProcess;
@@ -25,7 +19,7 @@ export class HostedNodes {
       Deno.execPath(),
       "run",
       "--allow-net",
-      import.meta.filename!,
+      bundled("tests/support/hosted_program.ts"),
     ], { input: true });
   }
 
@@ -51,25 +45,5 @@ export class HostedNodes {
         new Error(`No ${pattern} in:\n${this.process.lines.join("\n")}`),
       )
     );
-  }
-}
-
-if (import.meta.main) {
-  const nodes = new Map<string, Promise<Node>>();
-  for await (const line of createInterface(stdin)) {
-    const { id, settings, busyMs = 0 }: Command = JSON.parse(line);
-    if (!settings) {
-      await (await nodes.get(id))!.stop();
-      continue;
-    }
-    nodes.set(
-      id,
-      startNode(
-        settings,
-        undefined,
-        (event) => console.log(id, event.type, JSON.stringify(event)),
-      ),
-    );
-    for (const end = Date.now() + busyMs; Date.now() < end;);
   }
 }

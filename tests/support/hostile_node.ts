@@ -5,14 +5,14 @@
  */
 import { connect, type Socket } from "node:net";
 import { RunningProcess } from "./netns_process.ts";
-import { NodeProcess, program } from "./node_process.ts";
+import { bundledProgram, NodeProcess } from "./node_process.ts";
 
 /** Starts a node with HTTP on loopback. `descriptorsMax` is its `ulimit -n`. */
 export function hostileNode(
   args: readonly string[] = [],
   descriptorsMax?: number,
 ): NodeProcess {
-  const command = [...program, "--json", "--no-gossip", ...args];
+  const command = [...bundledProgram(), "--json", "--no-gossip", ...args];
   const limited = [
     "sh",
     "-c",

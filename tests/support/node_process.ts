@@ -16,6 +16,7 @@ import { fileURLToPath } from "node:url";
 
 // Loads the program's dependencies with the test's, because the host has no network access.
 import "../../src/cli/program.ts";
+import { bundled } from "./bundled.ts";
 import type { Host, RunningProcess, SpawnOptions } from "./netns.ts";
 import { patienceMs } from "./netns_process.ts";
 
@@ -40,6 +41,11 @@ export const program: readonly string[] = [
   "--allow-net",
   main,
 ];
+
+/** The same command for tests that start it often. Its hints may say `npx rookery`. */
+export function bundledProgram(): readonly string[] {
+  return program.with(-1, bundled("main.ts"));
+}
 
 /** The output of a program. Each line ends one wait. */
 export class Transcript {
@@ -93,7 +99,7 @@ export class NodeProcess implements AsyncDisposable {
     options: SpawnOptions = {},
   ): NodeProcess {
     return new NodeProcess(
-      host.spawn([...program, "--json", ...args], options),
+      host.spawn([...bundledProgram(), "--json", ...args], options),
     );
   }
 

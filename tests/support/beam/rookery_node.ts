@@ -11,12 +11,12 @@
  *
  * @module
  */
-import { fileURLToPath } from "node:url";
 
 // Loads the program's dependencies with the test's, because the host has no network access.
 import type { Scope } from "./driver.ts";
 import "./driver.ts";
 import { cookie } from "./beam.ts";
+import { bundled } from "../bundled.ts";
 import type { Host, RunningProcess } from "../netns.ts";
 import { patienceMs, Transcript } from "../node_process.ts";
 import type { NodeSettings } from "../../../mod.ts";
@@ -43,8 +43,11 @@ export interface RookeryNodeOptions {
   readonly command?: readonly string[];
 }
 
-const driver = fileURLToPath(new URL("driver.ts", import.meta.url));
-const denoCommand = [Deno.execPath(), "run", "--allow-net", driver];
+/** The command that runs the driver on Deno. */
+export function driverCommand(permissions = "--allow-net"): readonly string[] {
+  const driver = bundled("tests/support/beam/driver.ts");
+  return [Deno.execPath(), "run", permissions, driver];
+}
 
 export class RookeryNode implements AsyncDisposable {
   readonly process: RunningProcess;
@@ -55,7 +58,7 @@ export class RookeryNode implements AsyncDisposable {
   /** Starts a node; `start` also waits for it. */
   constructor(host: Host, options: RookeryNodeOptions = {}) {
     const { name = "rookery", distribution = {}, topologies = {} } = options;
-    const { overlays, command = denoCommand } = options;
+    const { overlays, command = driverCommand() } = options;
     this.node = name.includes("@") ? name : `${name}@${host.address}`;
     const settings = {
       name: this.node,

@@ -97,12 +97,16 @@ export class Visit implements AsyncDisposable {
     return page;
   }
 
-  /** Takes a screenshot. With `ROOKERY_SCREENSHOTS=folder`, saves it under this name. */
+  /** Waits until the page is painted. With `ROOKERY_SCREENSHOTS=folder`, saves a screenshot under this name. */
   async screenshot(name: string): Promise<void> {
     const folder = Deno.env.get("ROOKERY_SCREENSHOTS");
+    if (!folder) {
+      return await this.page.evaluate(`document.fonts.ready.then(() =>
+        new Promise((end) => requestAnimationFrame(() => requestAnimationFrame(() => end()))))`);
+    }
     const png = await this.page.screenshot({ animations: "disabled" });
     assert(png.length > 1_000, `the picture ${name} is empty`);
-    if (folder) await Deno.writeFile(`${folder}/${name}.png`, png);
+    await Deno.writeFile(`${folder}/${name}.png`, png);
   }
 
   /** Closes the page, and fails the test if anything unexpected went wrong. */
