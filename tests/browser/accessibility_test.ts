@@ -60,7 +60,7 @@ Deno.test({
   ignore,
   fn: async () => {
     await using shown = await startInspectedDemo();
-    for (const theme of themes) {
+    for (const theme of someOf("dialogs", themes)) {
       await using visit = await browser.visit(shown.loginAddress, {
         theme,
         expectedErrors: /status of 401/,

@@ -19,13 +19,14 @@ import { needs } from "../support/needs.ts";
 import { loneHost } from "../support/netns.ts";
 import { patienceMs } from "../support/node_process.ts";
 import { oldBrowser } from "../support/browser/old_browser.ts";
+import { isFullRun } from "../support/sim_scenario.ts";
 
 const game = fileURLToPath(
   new URL("../../docs/examples/game/", import.meta.url),
 );
 
 Deno.test({
-  name: "a game goes on while each of its three nodes is replaced",
+  name: "a game goes on while each of its nodes is replaced",
   ignore: needs("chromium", "ip", "curl"),
 }, async (t) => {
   await using made = new AsyncDisposableStack();
@@ -36,7 +37,7 @@ Deno.test({
   const startNode = (PORT: string) =>
     startExample(host, `${game}main.ts`, { env: { PORT } });
   const first = await Promise.all(
-    ports.slice(0, 3).map(startNode),
+    ports.slice(0, isFullRun ? 3 : 2).map(startNode),
   );
 
   const browser = made.use(await chromiumOn(host, made));

@@ -15,6 +15,7 @@ import {
 } from "../../docs/examples/auction/server/catalog.ts";
 import { liveList } from "../../docs/examples/auction/server/live_list.ts";
 import { lot } from "../../docs/examples/auction/server/lot.ts";
+import { isFullRun } from "../support/sim_scenario.ts";
 import { mortalStore } from "../support/store_link.ts";
 
 interface Actors {
@@ -22,7 +23,10 @@ interface Actors {
   catalog: ByKey<ReturnType<typeof liveList<Catalog>>>;
 }
 
-Deno.test("the list of 5,000 lots is right after a bid, deletions and the death of its replica", async () => {
+/** More than a page of the catalog's query, also after the deletions. */
+const lots = isFullRun ? 5_000 : 1_200;
+
+Deno.test(`the list of ${lots} lots is right after a bid, deletions and the death of its replica`, async () => {
   const sim = simulation({ seed: 1 }), store = new MemoryStore();
   const addresses = ["10.0.0.1", "10.0.0.2"];
   let reader: string | undefined, killed: string | undefined = undefined;
@@ -46,7 +50,7 @@ Deno.test("the list of 5,000 lots is right after a bid, deletions and the death 
   await sim.advanceAsync(10_000);
   const node = nodes[1 - addresses.indexOf(reader!)]!;
   // The lots close in this order, which isn't that of their keys.
-  const keys = Array.from({ length: 5_000 }, (_, at) => `${5_000 - at}`);
+  const keys = Array.from({ length: lots }, (_, at) => `${lots - at}`);
   const offer = (key: string, seconds: number) =>
     node.actor("lot", key).ask({
       type: "offer",
@@ -79,7 +83,7 @@ Deno.test("the list of 5,000 lots is right after a bid, deletions and the death 
   await expectList();
 
   await sim.settle(
-    node.actor("lot", "5000").ask({ type: "bid", by: "bob", cents: 700 }),
+    node.actor("lot", `${lots}`).ask({ type: "bid", by: "bob", cents: 700 }),
   );
   await remove(50);
   await expectList();
@@ -92,7 +96,7 @@ Deno.test("the list of 5,000 lots is right after a bid, deletions and the death 
   await remove(50);
   const { rows } = await expectList();
   assert.deepEqual([rows[0]!.title, rows[0]!.cents, rows[100]!.state], [
-    "Lot 5000",
+    `Lot ${lots}`,
     700,
     "unsold",
   ]);

@@ -10,9 +10,13 @@ import type { Result } from "./durable_kill_caller.ts";
 import "./durable_kill_node.ts";
 import { bundled } from "../support/bundled.ts";
 import type { Host, RunningProcess } from "../support/netns.ts";
+import { isFullRun } from "../support/sim_scenario.ts";
 
 /** How long nodes are killed, in seconds. `deno task soak` takes a minute. */
 const seconds = Number(Deno.env.get("ROOKERY_KILL_SECONDS") ?? 12);
+
+/** Between a caller's requests, in ms. It is shorter than the work, so each actor always works. */
+const callPauseMs = isFullRun ? 20 : 100;
 
 /** Time between two failures, in ms. */
 const PAUSE_MS = 1_500;
@@ -74,8 +78,9 @@ export class Actors implements AsyncDisposable {
     fail: () => Promise<void>,
   ): Promise<Result & { readonly repeatedRuns: number }> {
     const program = new URL("durable_kill_caller.ts", import.meta.url);
+    const args = [`${seconds}`, `${callPauseMs}`];
     const caller = host.spawn(
-      command(fileURLToPath(program), ["--allow-net"], `${seconds}`),
+      command(fileURLToPath(program), ["--allow-net"], ...args),
     );
     await caller.waitFor(/^calling/);
     await fail();

@@ -1,6 +1,6 @@
 /**
  * Sends events for some seconds while nodes are killed, and then prints what became of them:
- * `durable_kill_caller.ts SECONDS`.
+ * `durable_kill_caller.ts SECONDS PAUSE_MS`.
  *
  * @module
  */
@@ -18,7 +18,7 @@ export interface Result {
   readonly longestMs: number;
 }
 
-const keys = 12, callers = 24, pauseMs = 20;
+const keys = 12, callers = 24, pauseMs = Number(Deno.args[1]);
 
 /** Covers a crash of the database. */
 const timeoutMs = 30_000;

@@ -61,9 +61,9 @@ class Writers {
       await fault();
       const overAtMs = Date.now() + 1_000;
       await eventually(async () => {
-        await this.boards();
         const later = acknowledged.filter(({ atMs }) => atMs > overAtMs);
         assert.equal(new Set(later.map(({ key }) => key)).size, keys.length);
+        await this.boards();
       });
     } finally {
       isOn = false;

@@ -21,6 +21,7 @@ import {
   startClient,
   startNode,
 } from "./overlay_lan.ts";
+import { someOf } from "../support/sim_scenario.ts";
 
 const ignore = needs("ip", "tcpdump");
 
@@ -67,7 +68,9 @@ const families: readonly Family[] = [
   },
 ];
 
-for (const { family, group, loopback, iface, any, hops } of families) {
+const chosen = [families[0]!, ...someOf("IPv6 groups", families.slice(1))];
+
+for (const { family, group, loopback, iface, any, hops } of chosen) {
   Deno.test({
     name:
       `nodes and clients send only valid gossiperl datagrams over ${family}`,

@@ -15,6 +15,7 @@ import {
 import { NodeProcess, patienceMs } from "../support/node_process.ts";
 import { exitCodeOf } from "../support/pty.ts";
 import { key, port } from "./overlay_lan.ts";
+import { someOf } from "../support/sim_scenario.ts";
 
 const ignore = needs("ip", "curl", "sh");
 
@@ -30,7 +31,7 @@ Deno.test("a stopping node waits at most a second for HTTP and TCP connections",
   assert.deepEqual(Object.entries(limitsMs).filter(([, ms]) => ms > 1_000), []);
 });
 
-for (const tls of [[], ["--tls"]]) {
+for (const tls of someOf("stops", [[], ["--tls"]])) {
   const scheme = tls.length > 0 ? "https" : "http";
 
   Deno.test({
