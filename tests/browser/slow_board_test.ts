@@ -8,6 +8,7 @@ import { bundled } from "../support/bundled.ts";
 import { eventually } from "../support/eventually.ts";
 import { freePort } from "../support/free_port.ts";
 import { needs } from "../support/needs.ts";
+import { someOf } from "../support/sim_scenario.ts";
 
 const pathOf = (path: string): string =>
   fileURLToPath(new URL(path, import.meta.url));
@@ -90,7 +91,8 @@ Deno.test({
   for (const n of "12") Deno.writeTextFileSync(`${folder}/token${n}`, "");
   const context = await made.use(await launchChromium()).newContext();
   context.setDefaultTimeout(120_000);
-  const tabs = await Promise.all(["socket", "batches"].map(async (key) => {
+  const transports = someOf("slow board", ["socket", "batches"]);
+  const tabs = await Promise.all(transports.map(async (key) => {
     const link = made.use(await slowLinkTo(front, 400)),
       page = await context.newPage(),
       sockets: unknown[] = [];

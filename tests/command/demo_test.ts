@@ -8,7 +8,12 @@ import type { ActorRow } from "../../src/inspector/watch/frame.ts";
 import { eventually } from "../support/eventually.ts";
 import { needs } from "../support/needs.ts";
 import { type Host, loneHost, type RunningProcess } from "../support/netns.ts";
-import { NodeProcess, patienceMs, program } from "../support/node_process.ts";
+import {
+  bundledProgram,
+  NodeProcess,
+  patienceMs,
+  program,
+} from "../support/node_process.ts";
 import { exitCodeOf } from "../support/pty.ts";
 
 const ignore = needs("ip", "curl");
@@ -51,7 +56,7 @@ Deno.test({
   ignore,
 }, async () => {
   await using host = await loneHost();
-  const demo = await started(host);
+  const demo = await started(host, program);
   const hints = hintsOf(demo);
   assert.equal(hints.length, 6);
   const [, , members, reading, call, recent] = hints;
@@ -155,7 +160,7 @@ Deno.test({
   await using host = await loneHost();
   await host.ip("link", "set", "lo", "multicast", "off");
   await host.ip("route", "del", "224.0.0.0/4", "dev", "lo");
-  const demo = await started(host);
+  const demo = await started(host, program);
   const reading = hintsOf(demo).find(([word]) => word === "subscribe")!;
   const subscription = host.spawn([...program, ...reading]);
   for (const name of ["north", "south", "west"]) {
@@ -205,8 +210,12 @@ function hintsOf({ text }: Started): (readonly string[])[] {
   return [...lines].map(([, words]) => wordsOf(words!));
 }
 
-async function started(host: Host): Promise<Started> {
-  const process = host.spawn([...program, "demo"]);
+/** Only the sources give hints with `main.ts`. */
+async function started(
+  host: Host,
+  rookery = bundledProgram(),
+): Promise<Started> {
+  const process = host.spawn([...rookery, "demo"]);
   await process.waitFor(/^Press Ctrl\+C/, patienceMs);
   const text = process.lines.join("\n");
   const [, token] = /--token (\w+)/.exec(text) ?? [];
@@ -222,7 +231,7 @@ async function seesTheOthers(
   expected: readonly string[] = ["doorbell", "south", "west"],
 ): Promise<void> {
   const output = await host.run([
-    ...[...program, "subscribe", "town", "member_in", "--history"],
+    ...[...bundledProgram(), "subscribe", "town", "member_in", "--history"],
     ...["--count", String(expected.length), "--json", ...reader],
   ]);
   const members = output.trim().split("\n").map((line) =>
@@ -235,7 +244,7 @@ async function actorsOf(
   host: Host,
   { reader }: Started,
 ): Promise<readonly { readonly path: string; readonly state: string }[]> {
-  const command = [...program, "actors", "--json", ...reader];
+  const command = [...bundledProgram(), "actors", "--json", ...reader];
   return JSON.parse(await host.run(command));
 }
 

@@ -9,7 +9,7 @@ import { RookeryNode } from "../support/beam/rookery_node.ts";
 import { certificates } from "../support/beam/tls.ts";
 import { needs } from "../support/needs.ts";
 import { segment } from "../support/netns.ts";
-import { program } from "../support/node_process.ts";
+import { bundledProgram } from "../support/node_process.ts";
 import { assertNoCrash, spawnCounter } from "./beam_pair.ts";
 
 const ignore = needs("ip", "erl", "elixir", "openssl");
@@ -82,7 +82,7 @@ Deno.test({
   stack.defer(() => Deno.remove(folder, { recursive: true }));
   const start = async (at: number, cookie: string): Promise<Beam> => {
     const printed = await lan.host(at).run([
-      ...program.toSpliced(2, 1, "--allow-read", "--allow-write"),
+      ...bundledProgram().toSpliced(2, 1, "--allow-read", "--allow-write"),
       ...["certificates", `${folder}/${at}`, "--cookie", cookie],
     ]);
     const erl = printed.trim().split("\n").at(-1)!;
@@ -120,12 +120,12 @@ Deno.test({
   const options = ["--no-gossip", "--cookie", cookie, "--connect", beam.node];
   const name = `web@${host.address}`;
   await using node = host.spawn([
-    ...["sh", "-c", 'exec "$@" 2>&1', "sh", ...program],
+    ...["sh", "-c", 'exec "$@" 2>&1', "sh", ...bundledProgram()],
     ...["--no-http", "--name", name, ...options],
   ]);
   const doctor = async (...more: string[]): Promise<string> => {
     await using doctor = host.spawn(
-      [...program, "doctor", "--seconds", "1", ...options, ...more],
+      [...bundledProgram(), "doctor", "--seconds", "1", ...options, ...more],
     );
     await doctor.status;
     return doctor.lines.join("\n");
