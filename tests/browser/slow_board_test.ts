@@ -4,9 +4,11 @@ import { fileURLToPath } from "node:url";
 import { launchChromium } from "../support/browser/browser.ts";
 import { nginxBlockIn, startNginx } from "../support/browser/nginx.ts";
 import { slowLinkTo } from "../support/browser/slow_link.ts";
+import { bundled } from "../support/bundled.ts";
 import { eventually } from "../support/eventually.ts";
 import { freePort } from "../support/free_port.ts";
 import { needs } from "../support/needs.ts";
+import { someOf } from "../support/sim_scenario.ts";
 
 const pathOf = (path: string): string =>
   fileURLToPath(new URL(path, import.meta.url));
@@ -46,7 +48,7 @@ async function startSite(made: AsyncDisposableStack) {
   const ports = [freePort(), freePort()], front = freePort();
   const names = ["a@127.0.0.1", "b@127.0.0.1"], epmd = `${freePort()}`;
   async function start(at: number): Promise<Deno.ChildProcess> {
-    const program = pathOf("../support/browser/board_replica.ts"),
+    const program = bundled("tests/support/browser/board_replica.ts"),
       port = ports[at]!;
     const args = [
       "run",
@@ -89,7 +91,8 @@ Deno.test({
   for (const n of "12") Deno.writeTextFileSync(`${folder}/token${n}`, "");
   const context = await made.use(await launchChromium()).newContext();
   context.setDefaultTimeout(120_000);
-  const tabs = await Promise.all(["socket", "batches"].map(async (key) => {
+  const transports = someOf("slow board", ["socket", "batches"]);
+  const tabs = await Promise.all(transports.map(async (key) => {
     const link = made.use(await slowLinkTo(front, 400)),
       page = await context.newPage(),
       sockets: unknown[] = [];
