@@ -1,0 +1,285 @@
+/**
+ * Decides which asks a line refuses as `busy`. Each place where asks wait for one actor uses it: the postponed events of one
+ * type, the backlog of a connection, and the mailbox of a durable actor.
+ *
+ * 1. A forecast alone refuses nothing, since a slow start or a pause would fool it. The line must move, and one of its asks must
+ *    be about to time out before its turn. That proves overload for callers with as much time, and for no more patient ones.
+ *    Those of them that can't finish in time are refused.
+ * 2. If events then still come faster than they are served, the line is flooded. It stays short, and refuses the asks that
+ *    would wait for long. This resembles CoDel, whose fixed target would refuse a burst of patient callers without the proof.
+ *
+ * A turn is the time that the line needs for one event.
+ *
+ * @module
+ */
+
+/** An ask is about to time out if it has one turn and this much left, in ms. It covers the way of the refusal. */
+const MARGIN_MS = 50;
+
+/** During a flood, the longest wait, in ms and as a part of the caller's time. */
+const SHORT_MS = 500, SHORT_SHARE = 0.25;
+
+/** A flooded line has room for so many events, or for the work of so many ms. With less, its actor would often be idle. */
+const AHEAD_MIN = 2, AHEAD_MS_MIN = 50;
+
+/** The usual turn is the mean of the latest ones without their longest. */
+const TURNS_MIN = 4, TURNS_MAX = 16;
+
+/** How long a line remembers an excess: in ms, or in turns if those take longer. */
+const MEMORY_MS = 1_000, MEMORY_TURNS = 10;
+
+/** Shortest time between two searches of a line, in ms. */
+const SEARCH_MS = 20;
+
+/** The time of an ask that may be refused. */
+export interface Deadline {
+  /** How long its caller waits in all. */
+  readonly limitMs: number;
+  /** When that ends, by the clock of the line. */
+  readonly untilMs: number;
+}
+
+/** What an ask that may be refused brings along. These are durations, so the clocks of two nodes may differ. */
+export interface AskTime {
+  /** How long its caller waits in all. */
+  readonly limitMs: number;
+  /** How much of that has passed. */
+  readonly waitedMs: number;
+}
+
+/** Counts what overloaded actors do. `actor` is a name, or `type/key`. */
+export interface OverloadListener {
+  /** Called for each ask that gets `busy` for lack of time. */
+  refused(actor: string): void;
+  /** Called for each event that has its turn within about a second after a refusal. */
+  served(actor: string): void;
+}
+
+const none: readonly never[] = [];
+
+export class LoadShedder {
+  readonly #actor: string;
+  readonly #listener: OverloadListener | undefined;
+  readonly #turns: number[] = [];
+  /** The usual turn. Infinity while that is unknown. */
+  #turnMs = Infinity;
+  #tookAtMs = -Infinity;
+  #searchedAtMs = -Infinity;
+  /** By how much the offered work has lately exceeded the time for it. Refused asks count too. */
+  #excessMs = 0;
+  /** The latest time that the line has named. */
+  #nowMs = -Infinity;
+  /** During a flood: the longest timeout that has proved too short. Otherwise 0. */
+  #provenMs = 0;
+  /** When the line last had to refuse an ask. */
+  #refusedAtMs = -Infinity;
+  /** Asks that were made before this time may wait for long even in a flood; see `overflowed`. */
+  #shortFromMs = -Infinity;
+  /** Since when the excess has made the line overflow. */
+  #fullSinceMs = Infinity;
+  /** The longest timeout among the asks whose callers have given up since the latest search. */
+  #missedMs = 0;
+  #missedAtMs = -Infinity;
+  #error: RangeError | undefined;
+
+  constructor(actor: string, listener?: OverloadListener) {
+    this.#actor = actor;
+    this.#listener = listener;
+  }
+
+  /** Whether the line is kept short. Otherwise it may forget this object once it is empty. */
+  isFlooded(nowMs: number): boolean {
+    this.#advance(nowMs);
+    return this.#provenMs > 0;
+  }
+
+  /** Notes the turn of an event that has waited since `sinceMs`. */
+  took(nowMs: number, sinceMs: number): void {
+    this.#advance(nowMs);
+    this.measured(nowMs - Math.max(sinceMs, this.#tookAtMs));
+  }
+
+  /** Notes the length of a turn. It is for a line that takes several events at once, in place of `took`. */
+  measured(turnMs: number): void {
+    const turns = this.#turns;
+    this.#tookAtMs = this.#nowMs;
+    if (turns.push(Math.max(0, turnMs)) > TURNS_MAX) turns.shift();
+    if (turns.length < TURNS_MIN) return;
+    let sumMs = 0, longestMs = 0;
+    for (const ms of turns) {
+      sumMs += ms;
+      longestMs = Math.max(longestMs, ms);
+    }
+    this.#turnMs = (sumMs - longestMs) / (turns.length - 1);
+    if (this.#nowMs - this.#refusedAtMs < this.#memoryMs) {
+      this.#listener?.served(this.#actor);
+    }
+  }
+
+  /** Notes events that come to the line, whether it takes them or not. */
+  offered(nowMs: number, count: number = 1): void {
+    this.#advance(nowMs);
+    if (this.#turnMs === Infinity) return;
+    const excessMs = this.#excessMs + count * this.#turnMs;
+    this.#excessMs = Math.min(excessMs, this.#memoryMs);
+    if (count > 1) this.#searchedAtMs = -Infinity;
+  }
+
+  /** Notes a caller that has given up. If its ask has travelled slowly, that happens before the time that this line knows. */
+  missed(ask: Deadline | undefined, nowMs: number): void {
+    if (!this.#isMoving(nowMs) || !this.#mayRefuse(ask, Infinity)) return;
+    // So early, the caller had another reason.
+    if (ask.untilMs - nowMs > ask.limitMs / 2) return;
+    this.#missedMs = Math.max(this.#missedMs, ask.limitMs);
+    this.#missedAtMs = nowMs;
+  }
+
+  /**
+   * Notes an ask that a limit by count has refused behind `ahead` events. Call `offered` first.
+   *
+   * Such a line may never let an ask time out. So it is flooded once it has overflowed for as long as an event waits in it,
+   * which a single burst doesn't do. The asks that it has taken until then keep their places.
+   */
+  overflowed(ahead: number, ask: Deadline | undefined, nowMs: number): void {
+    if (!this.#isMoving(nowMs) || !this.#mayRefuse(ask, Infinity)) return;
+    this.#fullSinceMs = Math.min(this.#fullSinceMs, nowMs);
+    const isLasting = nowMs - this.#fullSinceMs >= ahead * this.#turnMs;
+    if (!isLasting || !this.#hasExcess) return;
+    if (this.#provenMs === 0) this.#shortFromMs = nowMs;
+    this.#provenMs = Math.max(this.#provenMs, ask.limitMs);
+    this.#refusedAtMs = nowMs;
+  }
+
+  /** Whether a new ask is refused, which would have `ahead` events before it. Call `offered` first. */
+  refuses(ahead: number, ask: Deadline | undefined, nowMs: number): boolean {
+    if (!this.#mayRefuse(ask, this.#provenMs)) return false;
+    if (this.#fits(ahead, ask, nowMs, 0)) return false;
+    this.#refusedAtMs = nowMs;
+    return true;
+  }
+
+  /**
+   * Returns the asks that the line must refuse now. Call it before the turn of the first. With `isBatch`, their answers leave
+   * together, so each must outlast all others. `line` is read twice.
+   */
+  shed<Item>(
+    line: Iterable<Item>,
+    deadlineOf: (item: Item) => Deadline | undefined,
+    nowMs: number,
+    isBatch: boolean = false,
+  ): readonly Item[] {
+    const isRecent = Math.abs(nowMs - this.#searchedAtMs) < SEARCH_MS;
+    if (isRecent || this.#turnMs === Infinity) return none;
+    this.#searchedAtMs = nowMs;
+    this.#advance(nowMs);
+    const provenMs = this.#proof(line, deadlineOf, nowMs);
+    if (provenMs === 0) return none;
+    if (this.#provenMs === 0 && this.#hasExcess) {
+      this.#shortFromMs = -Infinity;
+      this.#refusedAtMs = nowMs;
+    }
+    const isFlooded = this.#provenMs > 0 || this.#hasExcess;
+    if (isFlooded) this.#provenMs = provenMs;
+    const refused: Item[] = [];
+    let ahead = 0;
+    for (const item of line) {
+      const ask = deadlineOf(item);
+      const restMs = ask && isBatch && isFlooded ? shortMsOf(ask) : 0;
+      const stays = !this.#mayRefuse(ask, provenMs) ||
+        this.#fits(ahead, ask, nowMs, restMs);
+      if (stays) ahead++;
+      else refused.push(item);
+    }
+    if (refused.length > 0) this.#refusedAtMs = nowMs;
+    return refused;
+  }
+
+  /**
+   * Counts a refusal, and returns its error. Call it once it is certain that the ask is no repeat.
+   *
+   * Callers get a copy, with the field `isActorFull`. It has no stack, since a refusal must cost far less than a step.
+   */
+  refusal(): RangeError {
+    this.#listener?.refused(this.#actor);
+    if (this.#error) return this.#error;
+    const error = new RangeError(
+      `${this.#actor} is busy: it gets more asks than it can answer in time, and hasn't processed this one. Try again after a pause`,
+    );
+    const stack = String(error);
+    return this.#error = Object.assign(error, { isActorFull: true, stack });
+  }
+
+  get #memoryMs(): number {
+    return Math.max(MEMORY_MS, MEMORY_TURNS * this.#turnMs);
+  }
+
+  get #hasExcess(): boolean {
+    return this.#excessMs >= this.#memoryMs / 2;
+  }
+
+  #isMoving(nowMs: number): boolean {
+    return nowMs - this.#tookAtMs <= SHORT_MS + this.#turnMs;
+  }
+
+  /** The longest timeout that is too short for this line, or 0. The first ask has its turn now, and so proves nothing. */
+  #proof<Item>(
+    line: Iterable<Item>,
+    deadlineOf: (item: Item) => Deadline | undefined,
+    nowMs: number,
+  ): number {
+    const isFresh = nowMs - this.#missedAtMs <= SHORT_MS + this.#turnMs;
+    let provenMs = Math.max(this.#provenMs, isFresh ? this.#missedMs : 0);
+    let ahead = this.#missedMs = 0;
+    for (const item of line) {
+      const ask = ahead++ > 0 ? deadlineOf(item) : undefined;
+      if (!this.#mayRefuse(ask, Infinity)) continue;
+      if (ask.untilMs - nowMs >= this.#turnMs + MARGIN_MS) continue;
+      provenMs = Math.max(provenMs, ask.limitMs);
+    }
+    return provenMs;
+  }
+
+  /** A caller that doesn't wait for even one turn means to come back with its id. */
+  #mayRefuse(ask: Deadline | undefined, provenMs: number): ask is Deadline {
+    return ask !== undefined && ask.limitMs > this.#turnMs + MARGIN_MS &&
+      ask.limitMs <= provenMs;
+  }
+
+  #fits(ahead: number, ask: Deadline, nowMs: number, restMs: number): boolean {
+    const waitMs = ahead * this.#turnMs, madeAtMs = ask.untilMs - ask.limitMs;
+    const staysShort = this.#provenMs > 0 && madeAtMs >= this.#shortFromMs &&
+      ahead > AHEAD_MIN && waitMs > AHEAD_MS_MIN;
+    if (staysShort && nowMs + waitMs - madeAtMs > shortMsOf(ask)) return false;
+    const neededMs = Math.max(waitMs, restMs) + this.#turnMs + MARGIN_MS;
+    return neededMs <= ask.untilMs - nowMs;
+  }
+
+  /** Lets time pass. A flood ends with its excess, or once the line has stayed short by itself. */
+  #advance(nowMs: number): void {
+    const passedMs = Math.max(0, nowMs - this.#nowMs);
+    this.#excessMs = Math.max(0, this.#excessMs - passedMs);
+    this.#nowMs = nowMs;
+    if (this.#excessMs === 0) this.#fullSinceMs = Infinity;
+    const isCalm = nowMs - this.#refusedAtMs >= this.#memoryMs;
+    if (this.#excessMs === 0 || isCalm) this.#provenMs = 0;
+  }
+}
+
+/** The time of an ask that has waited for another `ms`. */
+export function later({ limitMs, waitedMs }: AskTime, ms: number): AskTime {
+  return { limitMs, waitedMs: waitedMs + ms };
+}
+
+/** The deadline of an ask that has arrived at `atMs`. */
+export function deadlineAt(
+  atMs: number,
+  time: AskTime | undefined,
+): Deadline | undefined {
+  if (!time) return undefined;
+  const { limitMs, waitedMs } = time;
+  return { limitMs, untilMs: atMs + limitMs - waitedMs };
+}
+
+function shortMsOf({ limitMs }: Deadline): number {
+  return Math.min(SHORT_MS, limitMs * SHORT_SHARE);
+}
