@@ -101,7 +101,7 @@ export function checkState(state: State, actor: Actor, mailbox: Mailbox): void {
   }
 }
 
-/** The fields of an activation that all its phases share. `Activation` explains each. */
+/** The fields of an activation that all its phases share. `Context` explains each. */
 export interface Flags {
   readonly trust: Trust;
   readonly hasInbox: boolean;
