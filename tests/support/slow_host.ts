@@ -11,8 +11,16 @@ import type {
 } from "../../src/ports/world.ts";
 import type { Simulation } from "../../src/sim/mod.ts";
 
-/** `readMs` is the time that the host needs for each event of a TCP socket. */
-export function slowHost(sim: Simulation, address: string, readMs = 0) {
+/**
+ * `readMs` is the time that the host needs for each event of a TCP socket. With `delaysWrites`, what it writes after a
+ * computation leaves only when that has ended.
+ */
+export function slowHost(
+  sim: Simulation,
+  address: string,
+  readMs = 0,
+  delaysWrites = false,
+) {
   const world = sim.host(address);
   const { clock, tcp } = world;
   let busyUntilMs = 0;
@@ -43,8 +51,15 @@ export function slowHost(sim: Simulation, address: string, readMs = 0) {
   /** Sockets that their owners have closed, and that report nothing any more. */
   const closed = new WeakSet<TcpSocket>();
   const watched = (socket: TcpSocket) => {
+    const unsent: Uint8Array[] = [];
     const own: TcpSocket = {
-      write: (bytes) => socket.write(bytes),
+      write(bytes) {
+        const delayMs = delaysWrites ? nowMs() - clock.nowMs() : 0;
+        if (delayMs === 0 && unsent.length === 0) return socket.write(bytes);
+        unsent.push(bytes.slice());
+        clock.setTimeout(() => socket.write(unsent.shift()!), delayMs);
+        return true;
+      },
       get waitingBytes() {
         return socket.waitingBytes;
       },
