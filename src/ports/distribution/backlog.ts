@@ -13,6 +13,9 @@ import type { PeerSocketTraffic } from "./peer_socket_types.ts";
 /** Unread bytes at which the socket stops reading. */
 export const backlogBytesMax = 262_144;
 
+/** A connection that has been behind for so long is late, in ms. */
+const lateMs = 40;
+
 /** The connection to which a backlog belongs. */
 interface BacklogParts {
   readonly turns: DeliveryTurns;
@@ -23,31 +26,47 @@ interface BacklogParts {
   readonly push: (chunk: Uint8Array) => void;
   /** Handles the next message in the chunks taken so far. Returns false if there is none. */
   readonly step: () => boolean;
+  /** Delivers a message that `step` has only read. Returns false if there is none. */
+  readonly deliver?: () => boolean;
 }
 
 export class Backlog implements Disposable {
+  /** When the latest chunk arrived that has been taken. */
+  arrivedAtMs: number;
   readonly #parts: BacklogParts;
-  readonly #chunks: Uint8Array[] = [];
+  readonly #chunks: (readonly [chunk: Uint8Array, atMs: number])[] = [];
   #bytes = 0;
+  #isPaused = false;
   #caughtUpAtMs = -Infinity;
+  #behindSinceMs = 0;
   /** Reports the end of the connection, once everything before it is handled. */
   #end: (() => void) | undefined;
 
   constructor(parts: BacklogParts) {
     this.#parts = parts;
+    this.arrivedAtMs = parts.traffic.receivedAtMs;
     parts.turns.join();
+  }
+
+  get isLate(): boolean {
+    const { traffic, clock } = this.#parts;
+    return traffic.isBehind && clock.nowMs() - this.#behindSinceMs >= lateMs;
   }
 
   /** Handles a chunk, now or in later turns. Returns whether it has been handled. */
   add(chunk: Uint8Array): boolean {
     const { traffic, push, socket } = this.#parts;
     if (!traffic.isBehind) {
+      this.#behindSinceMs = this.arrivedAtMs = traffic.receivedAtMs;
       push(chunk);
       return this.work();
     }
-    this.#chunks.push(chunk);
+    this.#chunks.push([chunk, traffic.receivedAtMs]);
     this.#bytes += chunk.length;
-    if (this.#bytes >= backlogBytesMax) socket?.pause();
+    if (this.#bytes >= backlogBytesMax) {
+      this.#isPaused = true;
+      socket?.pause();
+    }
     return false;
   }
 
@@ -73,12 +92,19 @@ export class Backlog implements Disposable {
   }
 
   readonly #step = (): boolean => {
-    const { step, push } = this.#parts;
+    const { step, push, deliver, socket } = this.#parts;
     if (step()) return true;
-    const chunk = this.#chunks.shift();
-    if (!chunk) return false;
-    this.#bytes -= chunk.length;
-    push(chunk);
+    if (this.#chunks.length > 0) {
+      const [chunk, atMs] = this.#chunks.shift()!;
+      this.#bytes -= chunk.length;
+      this.arrivedAtMs = atMs;
+      push(chunk);
+      return true;
+    }
+    if (!deliver?.()) return false;
+    // The connection reads ahead, and has room for more.
+    if (this.#isPaused) socket?.resume();
+    this.#isPaused = false;
     return true;
   };
 
@@ -88,6 +114,7 @@ export class Backlog implements Disposable {
     if (this.#end) return this.#end();
     // The peer may not have been heard meanwhile.
     traffic.receivedAtMs = this.#caughtUpAtMs = clock.nowMs();
+    this.#isPaused = false;
     socket?.resume();
   };
 }

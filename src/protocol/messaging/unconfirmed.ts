@@ -20,12 +20,23 @@ interface Run {
   readonly copies: number;
   /** Their recipient in the backlog, if they have had to wait for the connection. */
   readonly waitsFor: string | undefined;
+  readonly all: NodeRuns;
 }
+
+/** The unconfirmed events for one node. */
+interface NodeRuns {
+  /** Oldest first. */
+  readonly runs: Run[];
+  count: number;
+}
+
+/** From so many unconfirmed events for a node on, `send` returns false. All later messages for that node wait behind them. */
+const BEHIND_MIN = 8_000;
 
 export class Unconfirmed {
   readonly #backlog: Backlog;
-  /** Oldest first. None is empty. */
-  readonly #byNode = new Map<string, Run[]>();
+  /** None is empty. */
+  readonly #byNode = new Map<string, NodeRuns>();
   /** The run of the latest event, until that is confirmed. */
   #run: Run | undefined;
   #last = 0;
@@ -41,7 +52,14 @@ export class Unconfirmed {
 
   /** Whether any event up to this number is unconfirmed. */
   has(upTo: number): boolean {
-    return this.#byNode.values().some(([run]) => run!.first <= upTo);
+    return this.#byNode.values().some(({ runs }) => runs[0]!.first <= upTo);
+  }
+
+  /** Whether the senders of events for this node should pause. */
+  isBehind(node: string): boolean {
+    const run = this.#run;
+    const all = run?.node === node ? run.all : this.#byNode.get(node);
+    return all !== undefined && all.count >= BEHIND_MIN;
   }
 
   /** Returns the number for the event's message, which is 0 if it follows that of the previous event for the node. */
@@ -58,18 +76,20 @@ export class Unconfirmed {
       run.waitsFor === waitsFor && isSame(run.to, to)
     ) {
       run.last = n;
+      run.all.count++;
       return 0;
     }
-    this.#run = { first: n, last: n, node, to, type, copies, waitsFor };
-    const runs = this.#byNode.get(node);
-    if (runs) runs.push(this.#run);
-    else this.#byNode.set(node, [this.#run]);
+    let all = this.#byNode.get(node);
+    if (!all) this.#byNode.set(node, all = { runs: [], count: 0 });
+    this.#run = { first: n, last: n, node, to, type, copies, waitsFor, all };
+    all.runs.push(this.#run);
+    all.count++;
     return n;
   }
 
   /** Forgets the events for a node, up to this number. */
   confirm(node: string, upTo: number): void {
-    const runs = this.#byNode.get(node) ?? [];
+    const runs = this.#byNode.get(node)?.runs ?? [];
     let done = 0;
     for (const run of runs) {
       const count = Math.min(run.last, upTo) - run.first + 1;
@@ -78,6 +98,7 @@ export class Unconfirmed {
         this.#backlog.remove(run.waitsFor, "event", count);
       }
       run.first += count;
+      run.all.count -= count;
       if (run.first <= run.last) break;
       if (run === this.#run) this.#run = undefined;
       done++;
@@ -88,7 +109,7 @@ export class Unconfirmed {
 
   /** Forgets all events for a node. Calls `report` for each of their recipients. */
   drop(node: string, report: (to: Run["to"], type: string) => void): void {
-    const runs = this.#byNode.get(node)?.map((run) => ({ ...run })) ?? [];
+    const runs = this.#byNode.get(node)?.runs.map((run) => ({ ...run })) ?? [];
     this.confirm(node, Infinity);
     for (const { first, last, to, type, copies } of runs) {
       for (let left = (last - first + 1) * copies; left > 0; left--) {

@@ -57,7 +57,11 @@ function startSocket(
     world: sim.host(host),
     epmdPort: 4_369,
     received: (_, message) => void delivered.push(message),
-    messaging: { opened: () => {}, receive: () => {} },
+    messaging: {
+      opened: () => {},
+      receive: () => {},
+      readAhead: () => assert.fail("The connection is never behind"),
+    },
     frameBytesMax: 1_000_000,
     oversized: () => false,
     queueBytesMax: 16_000_000,
