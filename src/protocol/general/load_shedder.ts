@@ -202,9 +202,7 @@ export class LoadShedder {
   refusal(): RangeError {
     this.#listener?.refused(this.#actor);
     if (this.#error) return this.#error;
-    const error = new RangeError(
-      `${this.#actor} is busy: it gets more asks than it can answer in time, and hasn't processed this one. Try again after a pause`,
-    );
+    const error = new RangeError(overloadText(this.#actor));
     const stack = String(error);
     return this.#error = Object.assign(error, { isActorFull: true, stack });
   }
@@ -263,6 +261,11 @@ export class LoadShedder {
     const isCalm = nowMs - this.#refusedAtMs >= this.#memoryMs;
     if (this.#excessMs === 0 || isCalm) this.#provenMs = 0;
   }
+}
+
+/** The message of a refusal. */
+export function overloadText(actor: string): string {
+  return `${actor} is busy: it gets more asks than it can answer in time, and hasn't processed this one. Try again after a pause`;
 }
 
 /** The time of an ask that has waited for another `ms`. */
