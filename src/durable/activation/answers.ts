@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { loadShedderFor } from "../../api/overload_listeners.ts";
 import type { Actor } from "../actor/actor.ts";
 import {
   isDeletion,
@@ -15,6 +16,7 @@ import type { Context } from "./context.ts";
 import { Outbox } from "./outbox.ts";
 import { proceed } from "./pauses.ts";
 import { PutOff } from "./put_off.ts";
+import { Shedding } from "./shedding.ts";
 
 /** Performs the effects of the stored state, and then answers the turn that led to it. */
 export function release(context: Context, turn: Turn | undefined): void {
@@ -77,6 +79,7 @@ export function answer(context: Context, turn: Turn): void {
     context.host.dropped(context.id, event, outcome)
   );
   context.mailbox.finish();
+  if (items.length > 0) keepPace(context, turn);
   context.putOff?.afterTurn(turn, hasRoom(context.actor.loaded));
   const outcome = answers[0]?.outcome;
   if (outcome && "isRefused" in outcome) holdBack(context, items[0]!, outcome);
@@ -85,6 +88,25 @@ export function answer(context: Context, turn: Turn): void {
   context.actor.places?.endTurn();
   proceed(context);
   context.endTurn();
+}
+
+/** If items come faster than turns take them, callers get their outcomes turn by turn, and asks may be refused. */
+function keepPace(context: Context, turn: Turn): void {
+  const { mailbox, host: { clock }, id, turnLimit } = context;
+  if (!mailbox.isBehind && !context.shedding) return;
+  const wallMs = clock.wallMs();
+  context.shedding ??= new Shedding(
+    loadShedderFor(clock, id),
+    mailbox,
+    turnLimit,
+  );
+  context.shedding.answered(turn, wallMs);
+  // A continuation always has room, so it would keep other senders out of a full mailbox.
+  if (!mailbox.isBehind || mailbox.isFull) return;
+  const messages = mailbox.waiting.filter((item) => item.type === "message");
+  for (const batch of new Set(messages.map(({ batch }) => batch))) {
+    batch.answerInPart(wallMs);
+  }
 }
 
 /** No event may pass one that is put off. They come again after a pause. */

@@ -11,8 +11,10 @@ import { checkFlags, checkState } from "./invariants.ts";
 import { Mailbox } from "./mailbox.ts";
 import type { Outbox } from "./outbox.ts";
 import type { PutOff } from "./put_off.ts";
+import type { Shedding } from "./shedding.ts";
 import type { Call, Read, State, Trust, Write } from "./states.ts";
 import { TimeOrder } from "./time_order.ts";
+import { TurnLimit } from "./turn_limit.ts";
 
 /** An idle actor stays for at least 2 calls of `tidy`, and for up to 16 if the memory allows. */
 export const IDLE_TICKS = 2, IDLE_TICKS_MAX = 16;
@@ -24,6 +26,9 @@ export class Context {
   readonly actor: Actor;
   readonly mailbox: Mailbox = new Mailbox();
   readonly order: TimeOrder = new TimeOrder(this.mailbox);
+  readonly turnLimit: TurnLimit = new TurnLimit();
+  /** Only once a turn has left items behind. */
+  shedding: Shedding | undefined;
   outbox: Outbox | undefined;
   state: State = { type: "starting" };
   /**

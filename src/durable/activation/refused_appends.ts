@@ -55,7 +55,7 @@ function failMessage(
   context: Context,
   { batch, at, message }: MessageItem,
   error: DataRefused,
-  mustRepeat: boolean = batch.isRepeated,
+  mustRepeat: boolean = batch.isRepeated || batch.isPartial,
 ): void {
   context.mailbox.finish();
   const outcome = failure("error", error, context.host.references);

@@ -5,7 +5,7 @@
  */
 import type { InboxEntry } from "../../ports/coordination.ts";
 import type { Intake } from "../actor/actor.ts";
-import { inboxItem, isDeletion, type Turn } from "../actor/turn.ts";
+import { inboxItem, isDeletion, isShed, type Turn } from "../actor/turn.ts";
 import { isCreation, UNSEEN_CREATION } from "../format/creations.ts";
 import { creates } from "../format/message.ts";
 import { isTag } from "../format/owed.ts";
@@ -157,6 +157,7 @@ function takeItems(context: Context): void {
     return step(context, { isDue: true });
   }
   context.lastTurn = "items";
+  context.shedding?.shed(wallMs);
   mailbox.take(items);
   if (!mayBeCreated(context)) return findReceipts(context, []);
   // If the turn is going to write, the store can check with the append that no creation waits.
@@ -200,11 +201,18 @@ function findReceipts(context: Context, unseen: readonly string[]): void {
   if (missing) {
     // Most ids of requests are new, and the store can check that with the append.
     const mayGuess = context.host.checksUnseen && !context.mustRead &&
+      !isOverloaded(context) &&
       missing.values().every((wanted) => "id" in wanted && !isTag(wanted.id));
     if (!mayGuess) return context.load({ type: "receipts", missing, unseen });
     unseen = [...unseen, ...missing.keys()];
   }
   stepWithout(context, unseen);
+}
+
+/** A wrong guess would then waste a whole turn, and a turn of refusals has no append that could check one. */
+function isOverloaded({ actor, mailbox }: Context): boolean {
+  return actor.isOutOfTime || mailbox.taken.some(isShed) ||
+    actor.loaded.postponed?.isFlooded === true;
 }
 
 function stepWithout(context: Context, unseen: readonly string[]): void {
@@ -222,11 +230,13 @@ function step(
   const wasParked = context.actor.loaded.isParked;
   let turn: Turn | undefined;
   try {
-    const defersRetry = context.defersRetry;
-    turn = context.actor.step({ items, isDue, defersRetry, unseen, isGuess });
+    const { defersRetry, turnLimit: { ms: limitMs } } = context;
+    const intake = { items, isDue, defersRetry, unseen, isGuess, limitMs };
+    turn = context.actor.step(intake);
   } catch (error) {
     if (!isGuess) throw error;
   }
+  if (turn) context.mailbox.shorten(turn.items, context.actor.isOutOfTime);
   // Polls leave the inbox of a parked actor out for a while.
   if (wasParked && !context.actor.loaded.isParked) context.hasInbox = true;
   if (turn?.append) {

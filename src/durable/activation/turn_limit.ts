@@ -1,0 +1,32 @@
+/**
+ * How long the steps of one turn may take. A short turn lets other actors, timers and sockets run, but each turn costs a commit.
+ *
+ * @module
+ */
+
+/** The limit with a fast store, in ms. */
+const TURN_MS = 40;
+
+/** With a slower one, a turn may take as long as so many commits, so that they cost at most a ninth of the actor's time. */
+const COMMITS = 8;
+
+/** The limit however slow the store is, in ms. Peers and leases tolerate a few seconds. */
+const TURN_MS_MAX = 1_000;
+
+export class TurnLimit {
+  /** The shorter of the two latest commits, in ms. One that has stalled must not lengthen a turn. */
+  commitMs = 0;
+  #latestMs = Infinity;
+
+  get ms(): number {
+    return Math.min(Math.max(TURN_MS, COMMITS * this.commitMs), TURN_MS_MAX);
+  }
+
+  committed(tookMs: number): void {
+    // The first commit may include the opening of a connection.
+    if (this.#latestMs < Infinity) {
+      this.commitMs = Math.min(tookMs, this.#latestMs);
+    }
+    this.#latestMs = tookMs;
+  }
+}
