@@ -26,6 +26,9 @@ export const titles: Readonly<Record<number, string>> = {
   504: "Gateway Timeout",
 };
 
+/** The header of a refusal as `busy`. An actor takes every ask again about a second after the excess has ended. */
+export const retryAfterBusy = { "retry-after": "1" } as const;
+
 interface ProblemDocument {
   /** The status identifies the problem. */
   readonly type: "about:blank";

@@ -6,20 +6,11 @@
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
 import { fromHandlers } from "rookery";
-import { connect } from "rookery/client";
-import { serve } from "rookery/serve";
-import { SeededRandom } from "rookery/sim";
-import {
-  addressOf,
-  type Cluster,
-  type Kind,
-  outcomeOf,
-  startCluster,
-} from "./cluster.ts";
+import { type Cluster, outcomeOf, startCluster } from "./cluster.ts";
+import { pagesOf, type PagesOptions } from "./pages.ts";
 
-export interface Rush {
-  readonly kind: Kind;
-  /** Pages are 50 clients of `serve` on another node. */
+export interface Rush extends PagesOptions {
+  /** Pages are clients of `serve` on another node. */
   readonly via: "remote" | "local" | "page";
   /** `work` awaits 100 ms. `cpu` computes for 20 ms, during which its host runs no timer and reads no socket. */
   readonly load: "work" | "cpu";
@@ -27,8 +18,6 @@ export interface Rush {
   readonly factor: number;
   /** Whether each caller has an id, and tries three times. */
   readonly hasIds: boolean;
-  /** Only for pages. Default: true. */
-  readonly batches?: boolean;
   /** The longest delay of the network. */
   readonly delayMs?: number;
 }
@@ -51,6 +40,9 @@ const timeoutMs = 3_000, rushMs = 20_000, stepsMs = { work: 100, cpu: 20 };
 export function nameOf(rush: Rush): string {
   const { load, via, kind, factor, hasIds, batches, delayMs } = rush;
   return `${load} ${via} ${kind} x${factor}${hasIds ? " ids" : ""}` +
+    `${rush.pages ? ` ${rush.pages} pages` : ""}${
+      rush.socket ? " socket" : ""
+    }` +
     `${batches === false ? " unbatched" : ""}${delayMs ? " far" : ""}`;
 }
 
@@ -165,27 +157,5 @@ function shopOf({ compute, sleep, effects }: Cluster) {
         return ++context.sold;
       },
     },
-  });
-}
-
-function pagesOf(cluster: Cluster, rush: Rush, seed: number): any[] {
-  const { sim, front, frontWorld: { clock } } = cluster;
-  const { kind, load, batches = true } = rush, address = addressOf(kind, "hot");
-  const served = {
-    events: [load],
-    spawned: kind === "named",
-    authorize: () => true,
-    view: () => ({}),
-  };
-  const api = serve(
-    front,
-    { [address[0]!]: served } as any,
-    { clock, batches } as any,
-  );
-  const fetch = (url: string, init: any) => api(new Request(url, init));
-  return Array.from({ length: 50 }, (_, n) => {
-    const random = new SeededRandom(seed + n);
-    const options = { clock: sim.clock, random, fetch } as any;
-    return (connect("http://localhost/api", options) as any).actor(...address);
   });
 }

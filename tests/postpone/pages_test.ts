@@ -350,8 +350,8 @@ testPages(
     const { actor, client } = await site.page();
     for (const item of "ab") void outcomeOf(actor.ask(buy(item)));
     await cluster.advance(500);
-    const refused = assert.rejects(actor.ask(buy("c")), {
-      code: "refused",
+    const refused = assert.rejects(actor.ask(buy("c"), { timeoutMs: 300 }), {
+      code: "busy",
       message: /busy/,
       isUncertain: false,
     });
@@ -395,7 +395,7 @@ testPages(
     );
     await cluster.advance(100_000);
     site.own.send({ type: "leave" });
-    assert.deepEqual(await cluster.settle(outcomes), ["unhandled", "refused"]);
+    assert.deepEqual(await cluster.settle(outcomes), ["unhandled", "busy"]);
     assert.deepEqual(shown, ["|", "a|", "ab|", "a|", "|"]);
   },
 );

@@ -194,7 +194,7 @@ for (const kind of movingKinds) {
     await cluster.settle(site.own.ask({ type: "lock" }));
     site.own.send(add("a"));
     const error = await errorOf(cluster, actor.send(add("b")));
-    assert.deepEqual([error.code, error.isUncertain], ["refused", false]);
+    assert.deepEqual([error.code, error.isUncertain], ["busy", false]);
     await cluster.settle(site.own.ask({ type: "open" }));
     await cluster.settle(actor.send(add("c")));
     await cluster.settle(actor.send(add("b"), { id: error.id }));
