@@ -183,6 +183,7 @@ function responsesOf(route: Route): Operation["responses"] {
   for (const [status, why] of Object.entries(refusalsOf(route))) {
     responses[status] = {
       description: `${titles[Number(status)]}. ${why}`,
+      ...why.includes("`retry-after`") && { headers: retryAfter },
       content: {
         [problemType]: {
           schema: { $ref: "#/components/schemas/Problem" },
@@ -192,6 +193,14 @@ function responsesOf(route: Route): Operation["responses"] {
   }
   return responses;
 }
+
+/** An error has this header in the document if its description names it. */
+const retryAfter = {
+  "retry-after": {
+    description: "The seconds to wait before the next attempt.",
+    schema: { type: "string" },
+  },
+};
 
 /** Errors of a route: its own, and those that follow from its scope, path and body. */
 function refusalsOf(

@@ -85,7 +85,10 @@ export function protect(
   if (origins.length > 0) headers.append("vary", "origin");
   if (origin !== null && origins.includes(origin)) {
     headers.set("access-control-allow-origin", origin);
-    headers.set("access-control-expose-headers", "x-session-token");
+    headers.set(
+      "access-control-expose-headers",
+      "x-session-token, retry-after",
+    );
     headers.set("cross-origin-resource-policy", "cross-origin");
   }
   return response;

@@ -5,9 +5,11 @@
  * @module
  */
 import * as v from "valibot";
+import type { ActorError } from "../../api/actor_error.ts";
 import { OverlayError } from "../../api/overlays.ts";
+import { reasonOf } from "../../protocol/general/reason.ts";
 import { RackMissingError } from "../../protocol/overlay/settings.ts";
-import { Problem } from "../../protocol/problem_document.ts";
+import { Problem, retryAfterBusy } from "../../protocol/problem_document.ts";
 import { SettingsError } from "../../protocol/settings/node.ts";
 import { TopologyError } from "../../api/topologies.ts";
 
@@ -43,6 +45,12 @@ export function settingsProblem(
   return new Problem(status, lines.join("\n"), {
     errors: lines.map(settingOf),
   });
+}
+
+/** Only `busy` gets `Retry-After`. After any other 503, the actor may have processed the request. */
+export function actorProblem(status: number, error: ActorError): Problem {
+  const details = error.code === "busy" ? { headers: retryAfterBusy } : {};
+  return new Problem(status, reasonOf(error), details);
 }
 
 /** Translates an error of the node. Returns undefined for unexpected errors. */

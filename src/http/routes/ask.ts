@@ -11,10 +11,12 @@ import {
   DIRECTORY_SCOPE,
   directoryTerm,
 } from "../../protocol/messaging/directory.ts";
+import { NEVER_SHED } from "../../protocol/messaging/outcome.ts";
 import { idInHeader } from "../../protocol/messaging/request_ids.ts";
 import { reasonOf } from "../../protocol/general/reason.ts";
 import { Problem } from "../../protocol/problem_document.ts";
 import { largeBodyBytesMax } from "../../protocol/request_body.ts";
+import { actorProblem } from "../bodies/problem.ts";
 import { jsonOfValue } from "../bodies/value_json.ts";
 import type { RestHost } from "../host.ts";
 import {
@@ -38,7 +40,7 @@ const timeoutMsMax = 600_000;
 const timeout = {
   name: "timeout_ms",
   description:
-    `How long to wait, up to ${timeoutMsMax}. The default is 5000, and 10000 for an actor with a key.`,
+    `How long to wait, up to ${timeoutMsMax}. The default is 5000, and 10000 for an actor with a key. An overloaded actor refuses an ask that it can't answer in that time.`,
 };
 
 const byKey = {
@@ -60,7 +62,7 @@ const refusals = {
   422:
     "The event or a parameter is invalid, the Idempotency-Key belongs to another event, or the actor replied with an error.",
   503:
-    "The actor is busy or parked, ended before it replied, or its node is unreachable.",
+    "With `retry-after`, the actor is busy and hasn't processed the event. Otherwise it is parked, ended before it replied, or its node is unreachable.",
   504: "The actor didn't reply in time.",
 };
 
@@ -137,7 +139,7 @@ export const askRoutes: readonly Route[] = [
     refusals: {
       404: "No node hosts the type.",
       422: "The key is missing, or a parameter is invalid.",
-      503: "The node is busy or stopping.",
+      503: "The node is stopping or, with `retry-after`, busy.",
       504: "No node answered in time.",
     },
     async handle(call) {
@@ -199,7 +201,9 @@ function routesTo({ kind, title, find }: Recipients): readonly Route[] {
         if (call.query.has("key") || hasId) {
           const isInMemory = await refusing(call, async () => {
             const recipient = recipientOf(call);
-            await recipient.ask(eventOf(call), optionsOf(call));
+            // It is an ask only to learn the outcome, and a send is never refused for lack of time.
+            const options = { ...optionsOf(call), [NEVER_SHED]: true };
+            await recipient.ask(eventOf(call), options);
             return !("isInMemory" in recipient) || recipient.isInMemory;
           });
           return isInMemory
@@ -265,8 +269,8 @@ async function refusing<Value>(
     if (
       query.has("key") && error instanceof ActorError && error.code === "exit"
     ) throw new Problem(409, error.message);
-    const status = error instanceof ActorError ? statuses[error.code] : 422;
-    throw new Problem(status ?? 503, reasonOf(error));
+    if (!(error instanceof ActorError)) throw new Problem(422, reasonOf(error));
+    throw actorProblem(statuses[error.code] ?? 503, error);
   }
 }
 

@@ -9,6 +9,7 @@ import { ActorError, type ActorErrorCode } from "../../api/erlang.ts";
 import { largeBodyBytesMax } from "../../protocol/request_body.ts";
 import { type Encodable, format, type Term } from "../../wire/etf/mod.ts";
 import { answer, type Call, type Route, route } from "../route.ts";
+import { actorProblem } from "../bodies/problem.ts";
 import * as schemas from "../bodies/schemas.ts";
 import { jsonOfTerm } from "../bodies/term_json.ts";
 
@@ -31,7 +32,8 @@ export const callRoute: Route = route({
     404: "The actor doesn't exist.",
     409:
       "The actor's name is invalid, or the request can't be encoded as an Erlang term.",
-    503: "The actor ended, didn't reply in time, or is unreachable.",
+    503:
+      "With `retry-after`, too many messages wait, and the request was not sent. Otherwise the actor ended, didn't reply in time, or is unreachable.",
   },
   async handle(call) {
     const reply = await replyOf(call);
@@ -46,7 +48,7 @@ async function replyOf({ host, params, body }: Call): Promise<Term> {
     return await host.erlang.actor(target).call(body as Encodable);
   } catch (error) {
     if (error instanceof ActorError) {
-      throw new Problem(statusOf(error.code), error.message);
+      throw actorProblem(statusOf(error.code), error);
     }
     // For example a lone surrogate, or lists nested too deeply.
     if (error instanceof TypeError || error instanceof RangeError) {
