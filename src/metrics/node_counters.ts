@@ -94,12 +94,19 @@ export class NodeCounters {
     help: "Lost connections to other nodes.",
     labels: ["reason"],
   });
+  readonly #overloaded = new Counter({
+    name: "rookery_overload_events_total",
+    help:
+      "Events that overloaded actors took (served), and asks that they refused as busy (refused), for each named actor or type.",
+    labels: ["actor", "outcome"],
+  });
   /** The series of datagrams and their bytes, by direction, port and kind. Finding them by their labels takes longer. */
   readonly #cells = {
     in: new Map<string, Kinds>(),
     out: new Map<string, Kinds>(),
   };
   readonly #troubled = new ActorLabels();
+  readonly #hot = new ActorLabels();
   readonly #timed = new ActorLabels(namedHistogramsMax);
 
   constructor(durable: DurableCounters) {
@@ -114,7 +121,7 @@ export class NodeCounters {
     return [
       ...[this.#datagrams, this.#bytes, this.#refused, this.#sockets],
       ...[this.#crashes, this.#restarts, this.#suspensions],
-      ...[this.#strangers, this.#lost],
+      ...[this.#strangers, this.#lost, this.#overloaded],
       ...this.histograms,
       ...this.durable.families(),
       ...this.keyed.families(),
@@ -181,6 +188,12 @@ export class NodeCounters {
       case "node_down":
         return this.#lost.add([event.reason]);
     }
+  }
+
+  /** `actor` is a name, or `type/key`. */
+  overloaded(actor: string, outcome: "served" | "refused"): void {
+    const labels = this.#hot.of(`actors/${actor.split("/", 1)[0]}`);
+    this.#overloaded.add([...labels, outcome]);
   }
 
   #labelsOf(path: string): readonly string[] {

@@ -30,6 +30,8 @@ const rows = {
   changes_unsaved: { criticalAfterMs: lastingMs },
   // An actor that has run for a while is up. Otherwise a few bursts of bad input would be critical.
   actor_down: { criticalAfterMs: lastingMs, expiresAfterMs: 30_000 },
+  // Bursts that are half a minute apart don't add up.
+  actor_overloaded: { criticalAfterMs: lastingMs, expiresAfterMs: 30_000 },
   calls_unanswered: { criticalAfterMs: lastingMs },
   work_failing: { criticalAfterMs: lastingMs },
   queue_stalled: { criticalAfterMs: lastingMs },

@@ -202,7 +202,10 @@ export class Problems {
     const { finding, written, sinceMs, count } = row, nowMs = this.#nowMs();
     const { cause, stack = [] } = finding, untilMs = lastMs(row, nowMs);
     if (!this.#write || !isShown(row, nowMs)) return;
-    const isKnown = written && hasFields(written.cause, cause);
+    const isKnown = written && hasFields(
+      written.cause,
+      finding.hasFigures ? { code: cause.code } : cause,
+    );
     if (isKnown) {
       const isOld = written.atMs - sinceMs >= repeatAfterMs;
       const pauseMs = isOld ? repeatAfterMsMax : repeatAfterMs;

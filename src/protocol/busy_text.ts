@@ -11,6 +11,7 @@ import {
   noActor,
   type NodeLoad,
   type NodeRow,
+  type Overload,
 } from "./busy.ts";
 
 /** Quicker copies are those of small states, which gain nothing from `freeze`. In ms. */
@@ -94,4 +95,17 @@ export function loadText(load: NodeLoad): string {
     : "";
   const taken = percentText(share);
   return `${node}: actors take ${taken} of ${span}${used}${waiting}`;
+}
+
+/** One line for each overloaded actor. An actor that awaits its work holds no event loop, so no row may show it. */
+export function overloadLines({ nodes }: BusyAnswer): readonly string[] {
+  return nodes.flatMap(({ node, overloads = [] }) =>
+    overloads.map((it) => `${it.actor} on ${node} is ${overloadText(it)}`)
+  );
+}
+
+export function overloadText(rates: Omit<Overload, "actor">): string {
+  const [served, refused] = [rates.servedPerSecond, rates.refusedPerSecond]
+    .map((rate) => rate.toFixed(rate < 9.95 ? 1 : 0));
+  return `overloaded: it takes ${served} events a second, and refuses ${refused} asks a second as busy`;
 }

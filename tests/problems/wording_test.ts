@@ -73,6 +73,8 @@ const fields = {
   isSaved: false,
   work: "charge",
   event: "pay",
+  servedPerSecond: 9.5,
+  refusedPerSecond: 40.2,
 } as const;
 
 const texts: Readonly<Record<Cause["code"], string>> = {
@@ -139,6 +141,8 @@ const texts: Readonly<Record<Cause["code"], string>> = {
     "the start keeps failing. Fix the error, or handle it with onError",
   work_loop:
     "a timer, invoked work or a child keeps failing. Fix the error, or handle it with onError",
+  overloaded:
+    "overloaded: it takes 9.5 events a second, and refuses 40 asks a second as busy. Make its steps faster, or spread its work over more keys or a group",
   state_lost: "lost its state: MESSAGE",
   host_gone: "their host b@host is gone, so their states may be lost",
   host_full:
