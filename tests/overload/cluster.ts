@@ -123,3 +123,18 @@ export function tally(outcomes: readonly string[]): Record<string, number> {
   for (const each of outcomes) counts[each] = (counts[each] ?? 0) + 1;
   return counts;
 }
+
+/** Makes `count` calls, one each `gapMs`, and resolves to their outcomes. */
+export async function paced(
+  { sim }: Cluster,
+  count: number,
+  gapMs: number,
+  call: (n: number) => Promise<unknown>,
+) {
+  const calls: Promise<string>[] = [];
+  for (let n = 0; n < count; n++) {
+    calls.push(outcomeOf(call(n)));
+    if (gapMs > 0) await sim.advanceAsync(gapMs);
+  }
+  return await sim.settle(Promise.all(calls));
+}

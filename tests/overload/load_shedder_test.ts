@@ -1,0 +1,280 @@
+import assert from "node:assert/strict";
+import { SeededRandom } from "rookery/sim";
+import {
+  type Deadline,
+  deadlineAt,
+  later,
+  LoadShedder,
+} from "../../src/protocol/general/load_shedder.ts";
+import { scenario } from "../support/sim_scenario.ts";
+
+const ask = (limitMs: number, madeAtMs = 0): Deadline => ({
+  limitMs,
+  untilMs: madeAtMs + limitMs,
+});
+const same = (deadline: Deadline | undefined) => deadline;
+
+/** A shedder whose line has taken four turns of 100 ms, the last at `nowMs`. */
+function moving(nowMs: number, shedder = new LoadShedder("shop")) {
+  for (const ago of [300, 200, 100, 0]) {
+    shedder.took(nowMs - ago, nowMs - ago - 100);
+  }
+  return shedder;
+}
+
+/** The same, and flooded for timeouts of 3 s at 2,900 ms. */
+function flooded(shedder = moving(2_900)) {
+  shedder.offered(2_900, 10);
+  shedder.shed([ask(3_000), ask(3_000)], same, 2_900);
+  assert(shedder.isFlooded(2_900));
+  return shedder;
+}
+
+/** The places of the refused asks. */
+function shed(
+  shedder: LoadShedder,
+  line: readonly (Deadline | undefined)[],
+  nowMs: number,
+  isBatch = false,
+) {
+  return shedder.shed([...line.keys()], (at) => line[at], nowMs, isBatch);
+}
+
+Deno.test("a forecast alone refuses nothing", () => {
+  const shedder = moving(400), line = Array(100).fill(ask(3_000));
+  shedder.offered(400, 100);
+  assert.deepEqual(shed(shedder, line, 400), []);
+  assert.equal(shedder.refuses(100, ask(3_000, 400), 400), false);
+});
+
+Deno.test("an ask proves overload once it has less than a turn and 50 ms left", () => {
+  const line = [undefined, ask(3_000)];
+  assert.deepEqual(shed(moving(2_850), line, 2_850), []);
+  assert.deepEqual(shed(moving(2_851), line, 2_851), [1]);
+});
+
+Deno.test("a line that has taken fewer than four turns refuses nothing", () => {
+  const shedder = new LoadShedder("shop");
+  for (const nowMs of [2_700, 2_800, 2_900]) shedder.took(nowMs, nowMs - 100);
+  assert.deepEqual(shed(shedder, [undefined, ask(3_000)], 2_900), []);
+});
+
+Deno.test("the ask that has its turn proves nothing", () => {
+  assert.deepEqual(shed(moving(2_990), [ask(3_000)], 2_990), []);
+});
+
+Deno.test("one long pause doesn't count as the line's pace, and old turns are forgotten", () => {
+  const line = [undefined, ask(3_000)], shedder = moving(400);
+  shedder.took(2_800, 0);
+  assert.deepEqual(shed(shedder, line, 2_800), []);
+  for (let turn = 0; turn < 16; turn++) shedder.measured(1);
+  assert.deepEqual(shed(shedder, line, 2_940), []);
+  assert.deepEqual(shed(shedder, line, 2_960), [1]);
+});
+
+Deno.test("only the asks that can't finish in time are refused, and they make room for others", () => {
+  const line = [undefined, ask(3_000), ask(3_000, 150), ask(3_000, 249)];
+  assert.deepEqual(shed(moving(2_900), line, 2_900), [1, 3]);
+});
+
+Deno.test("sends, more patient callers and those who don't wait for one turn are never refused", () => {
+  const spared = [undefined, ask(3_001), ask(150, 2_800)];
+  const line = [...Array(40).fill(undefined), ask(3_000), ask(151, 2_890)];
+  const patient = [ask(3_001, 2_000), undefined, ask(150, 2_800)];
+  assert.deepEqual(shed(moving(2_900), [...line, ...patient], 2_900), [40, 41]);
+  const shedder = flooded();
+  for (const each of spared) assert(!shedder.refuses(50, each, 2_900));
+});
+
+Deno.test("a burst whose end is refused starts no flood", () => {
+  const shedder = moving(2_900);
+  shedder.offered(2_900, 4);
+  assert.deepEqual(shed(shedder, [undefined, ask(3_000)], 2_900), [1]);
+  assert.equal(shedder.isFlooded(2_900), false);
+});
+
+Deno.test("in a flood, an ask waits for 500 ms, or a quarter of its time, and earlier waits count", () => {
+  const shedder = flooded();
+  const room = (limitMs: number, waitedMs = 0) => {
+    const deadline = deadlineAt(
+      2_900,
+      later({ limitMs, waitedMs: 0 }, waitedMs),
+    );
+    let ahead = 0;
+    while (!shedder.refuses(ahead + 1, deadline, 2_900)) ahead++;
+    return ahead;
+  };
+  assert.deepEqual(
+    [room(3_000), room(1_600), room(3_000, 200), room(3_000, 2_000)],
+    [5, 4, 3, 2],
+  );
+});
+
+Deno.test("a flooded line of quick steps has room for 50 ms of work, however long its asks have waited", () => {
+  const shedder = flooded();
+  for (let turn = 0; turn < 16; turn++) shedder.measured(1);
+  assert.equal(shedder.refuses(50, ask(3_000, 1_000), 2_900), false);
+  assert.equal(shedder.refuses(51, ask(3_000, 1_000), 2_900), true);
+});
+
+Deno.test("in a flood, each ask of a batch must outlast the whole batch", () => {
+  const line = [ask(3_000, 500)];
+  assert.deepEqual(shed(flooded(), line, 2_950), []);
+  assert.deepEqual(shed(flooded(), line, 2_950, true), [0]);
+});
+
+Deno.test("a flood ends a second after its last ask", () => {
+  const shedder = flooded();
+  shedder.offered(2_900, 1_000);
+  assert.equal(shedder.isFlooded(3_899), true);
+  assert.equal(shedder.isFlooded(3_900), false);
+});
+
+Deno.test("a flood ends although the load stays close to the actor's rate", () => {
+  const shedder = flooded();
+  for (let nowMs = 3_000; nowMs <= 3_900; nowMs += 100) shedder.offered(nowMs);
+  assert.equal(shedder.isFlooded(3_900), false);
+});
+
+Deno.test("a caller that gives up late proves overload, but only in a line that moves", () => {
+  const refusedAfter = (missed: Deadline, nowMs: number) => {
+    const shedder = moving(2_000);
+    shedder.missed(missed, nowMs);
+    const line = [...Array(40).fill(undefined), ask(3_000, nowMs)];
+    return shed(shedder, line, nowMs);
+  };
+  assert.deepEqual(refusedAfter(ask(3_000), 2_000), [40]);
+  assert.deepEqual(refusedAfter(ask(3_000, 600), 2_000), []);
+  assert.deepEqual(refusedAfter(ask(3_000), 2_601), []);
+});
+
+Deno.test("a line that overflows for a whole pass is flooded, and keeps the asks that it has", () => {
+  const shedder = moving(400), floods: number[] = [];
+  for (let nowMs = 400; nowMs <= 2_400; nowMs += 100) {
+    shedder.took(nowMs + 100, 0);
+    shedder.offered(nowMs + 100, 2);
+    shedder.overflowed(20, ask(60_000, nowMs), nowMs + 100);
+    if (shedder.isFlooded(nowMs + 100)) floods.push(nowMs + 100);
+  }
+  assert.deepEqual(floods, [2_500]);
+  const line = [...Array(20).fill(ask(60_000, 2_000)), ask(60_000, 2_500)];
+  assert.deepEqual(shed(shedder, line, 2_500), [20]);
+});
+
+Deno.test("the listener gets each refusal, and the turns of the second after it", () => {
+  const told: string[] = [];
+  const shedder = flooded(moving(
+    2_900,
+    new LoadShedder("shop/1", {
+      refused: (actor) => told.push(`refused ${actor}`),
+      served: (actor) => told.push(`served ${actor}`),
+    }),
+  ));
+  const error = shedder.refusal();
+  for (const nowMs of [3_000, 3_899, 3_900]) shedder.took(nowMs, nowMs - 100);
+  assert.deepEqual(told, ["refused shop/1", "served shop/1", "served shop/1"]);
+  assert.match(error.message, /^shop\/1 is busy: .* hasn't processed this one/);
+  assert("isActorFull" in error);
+});
+
+interface Call {
+  readonly atMs: number;
+  readonly deadline: Deadline | undefined;
+  turnAtMs?: number;
+  isRefused?: boolean;
+}
+
+/** Serves the calls in their order. Without a shedder, it refuses none. */
+function serve(calls: readonly Call[], stepMs: number, shedder?: LoadShedder) {
+  const all: Call[] = calls.map((call) => ({ ...call }));
+  let line: Call[] = [], freeAtMs = 0;
+  const workUntil = (untilMs: number) => {
+    while (line.length > 0 && freeAtMs <= untilMs) {
+      shedder?.took(freeAtMs, line[0]!.atMs);
+      const late = shedder?.shed(line, (it) => it.deadline, freeAtMs) ?? [];
+      for (const call of late) call.isRefused = true;
+      line = line.filter(({ isRefused }) => !isRefused);
+      if (line.length === 0) return;
+      line.shift()!.turnAtMs = freeAtMs;
+      freeAtMs += stepMs;
+    }
+  };
+  for (const call of all) {
+    const { atMs, deadline } = call;
+    workUntil(atMs);
+    shedder?.offered(atMs);
+    if (freeAtMs <= atMs) {
+      call.turnAtMs = atMs;
+      freeAtMs = atMs + stepMs;
+    } else if (shedder?.refuses(line.length + 1, deadline, atMs)) {
+      call.isRefused = true;
+    } else line.push(call);
+  }
+  workUntil(Infinity);
+  return all;
+}
+
+function dice(seed: number) {
+  const random = new SeededRandom(seed);
+  const chance = () =>
+    (new DataView(random.bytes(4).slice().buffer).getUint32(0) + 0.5) / 2 ** 32;
+  const between = (least: number, most: number) =>
+    least * (most / least) ** chance();
+  /** The times of random arrivals. */
+  function* arrivals(fromMs: number, toMs: number, gapMs: number) {
+    for (let ms = fromMs; ms < toMs; ms -= Math.log(chance()) * gapMs) yield ms;
+  }
+  return { chance, between, arrivals };
+}
+
+scenario("no ask is refused if all would be answered in time", (seed) => {
+  const { between, arrivals } = dice(seed);
+  for (let round = 0; round < 50; round++) {
+    const stepMs = between(2, 500), times: number[] = [];
+    for (let phase = 0; phase < 5; phase++) {
+      const fromMs = phase * 40 * stepMs, gapMs = stepMs / between(0.2, 10);
+      times.push(...arrivals(fromMs, fromMs + 40 * stepMs, gapMs));
+    }
+    // Each caller has only just enough time.
+    const calls = serve(times.map((atMs) => ({ atMs })) as Call[], stepMs)
+      .map(({ atMs, turnAtMs }) => ({
+        atMs,
+        deadline: ask(turnAtMs! - atMs + between(51, 500), atMs),
+      }));
+    const served = serve(calls, stepMs, new LoadShedder("shop"));
+    assert.equal(served.filter(({ isRefused }) => isRefused).length, 0);
+  }
+});
+
+scenario(
+  "a flooded line answers in time, stays short, and forgets the flood",
+  (seed) => {
+    const { chance, between, arrivals } = dice(seed);
+    for (let round = 0; round < 20; round++) {
+      const stepMs = between(10, 100), limitMs = between(2_000, 6_000);
+      const factor = between(2, 8), endMs = 8 * limitMs;
+      const name = JSON.stringify({ round, stepMs, limitMs, factor });
+      const rush = [...arrivals(0, endMs, stepMs / factor)].map((atMs) => {
+        const draw = chance() * factor;
+        const deadline = ask(draw < 0.1 ? 10 * limitMs : limitMs, atMs);
+        return { atMs, deadline: draw < 0.05 ? undefined : deadline };
+      });
+      const atMs = endMs + 1_100, length = Math.floor((limitMs - 300) / stepMs);
+      const burst = Array(length).fill({ atMs, deadline: ask(limitMs, atMs) });
+      const all = serve([...rush, ...burst], stepMs, new LoadShedder("shop"));
+
+      const spared = all.filter(({ atMs, deadline }) =>
+        atMs > endMs || deadline?.limitMs !== limitMs
+      );
+      assert(spared.every(({ isRefused }) => !isRefused), name);
+      const served = all.filter(({ atMs, isRefused }) =>
+        atMs > endMs / 2 && atMs < endMs && !isRefused
+      );
+      assert(served.length * stepMs >= 0.9 * endMs / 2, name);
+      for (const { atMs, turnAtMs, deadline } of served) {
+        if (deadline?.limitMs !== limitMs) continue;
+        assert(turnAtMs! - atMs <= 500 + 2 * stepMs, name);
+      }
+    }
+  },
+);
