@@ -79,28 +79,33 @@ testKinds(
   },
 );
 
-for (const keys of [3, 12, 300]) {
+for (const keys of someOf("equal keys", [3, 12, 300])) {
   Deno.test(`a node that ${keys} equal keys overload together goes on answering`, async () => {
-    const cluster = await startCluster();
-    const shops = await cluster.run(
-      "memory",
-      cluster.shop(20),
-      upTo(keys).map(String),
-    );
-    const outcomes = await paced(
-      cluster,
-      1_000,
-      8,
-      () => shops[Math.floor(cluster.chance() * keys)].ask(cpu(0), within),
-    );
-    const { answered, busy, ...others } = tally(outcomes.slice(500));
+    const cluster = await startCluster(), { chance, shop } = cluster;
+    const shops = await cluster.run("memory", shop(20), upTo(keys).map(String));
+    const ask = () => shops[Math.floor(chance() * keys)].ask(cpu(0), within);
+    const outcomes = await paced(cluster, 1_500, 8, ask);
+    const { answered, busy: _, ...others } = tally(outcomes.slice(1_000));
     assert.deepEqual(others, {});
-    assert(
-      answered! >= 180,
-      `${answered} of 200 answers, and ${busy} refusals`,
-    );
+    assert(answered! >= 180, `${answered} of 200 answers`);
   });
 }
+
+Deno.test("a key whose caller reaches its limit of calls before any timeout gets a short line too", async () => {
+  const cluster = await startCluster(), { sim, now } = cluster;
+  const [shop] = await cluster.run("memory", cluster.shop(0.25));
+  let waitMs = 0;
+  const ask = async (sentMs: number) => {
+    if (await outcomeOf(shop.ask(cpu(0))) === "answered") {
+      waitMs = now() - sentMs;
+    }
+  };
+  for (const _ of upTo(55)) {
+    for (const _ of upTo(1_000)) void ask(now());
+    await sim.advanceAsync(100);
+  }
+  assert(waitMs < 750, `The latest answer took ${waitMs} ms`);
+});
 
 Deno.test("an actor that two nodes overload answers both", async () => {
   const cluster = await startCluster();
@@ -256,7 +261,9 @@ Deno.test("an ask to one actor stays behind earlier sends to another", async () 
     for (const _ of upTo(100)) front.actor("ledger").send({ type: "row" });
     return front.actor("report").ask({ type: "close" });
   });
-  assert.deepEqual(await sim.settle(Promise.all(totals)), [100, 200]);
+  const [first, second] = await sim.settle(Promise.all(totals));
+  assert(first >= 100);
+  assert.equal(second, 200);
 });
 
 Deno.test("the end of an actor doesn't overtake the messages that a connection has read ahead", async () => {

@@ -148,17 +148,17 @@ Deno.test("a caller that gives up late proves overload, but only in a line that 
   assert.deepEqual(refusedAfter(ask(3_000), 2_601), []);
 });
 
-Deno.test("a line that overflows for a whole pass is flooded, and keeps the asks that it has", () => {
+Deno.test("a line that overflows for a second is flooded, and keeps the asks that it has", () => {
   const shedder = moving(400), floods: number[] = [];
-  for (let nowMs = 400; nowMs <= 2_400; nowMs += 100) {
+  for (let nowMs = 400; nowMs <= 1_400; nowMs += 100) {
     shedder.took(nowMs + 100, 0);
     shedder.offered(nowMs + 100, 2);
     shedder.overflowed(20, ask(60_000, nowMs), nowMs + 100);
     if (shedder.isFlooded(nowMs + 100)) floods.push(nowMs + 100);
   }
-  assert.deepEqual(floods, [2_500]);
-  const line = [...Array(20).fill(ask(60_000, 2_000)), ask(60_000, 2_500)];
-  assert.deepEqual(shed(shedder, line, 2_500), [20]);
+  assert.deepEqual(floods, [1_500]);
+  const line = [...Array(20).fill(ask(60_000, 1_000)), ask(60_000, 1_500)];
+  assert.deepEqual(shed(shedder, line, 1_500), [20]);
 });
 
 Deno.test("the listener gets each refusal, and the turns of the second after it", () => {

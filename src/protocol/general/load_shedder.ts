@@ -45,6 +45,8 @@ export interface AskTime {
   readonly limitMs: number;
   /** How much of that has passed. */
   readonly waitedMs: number;
+  /** How many asks for the same actor the caller's node has had no room for, since the one before this. */
+  readonly overflow?: number | undefined;
 }
 
 /** Counts what overloaded actors do. `actor` is a name, or `type/key`. */
@@ -137,14 +139,14 @@ export class LoadShedder {
   /**
    * Notes an ask that a limit by count has refused behind `ahead` events. Call `offered` first.
    *
-   * Such a line may never let an ask time out. So it is flooded once it has overflowed for as long as an event waits in it,
-   * which a single burst doesn't do. The asks that it has taken until then keep their places.
+   * Such a line may never let an ask time out. So it is flooded once it has overflowed for about a second, or for as long
+   * as an event waits in it. A single burst doesn't do that. The asks that it has taken until then keep their places.
    */
   overflowed(ahead: number, ask: Deadline | undefined, nowMs: number): void {
     if (!this.#isMoving(nowMs) || !this.#mayRefuse(ask, Infinity)) return;
     this.#fullSinceMs = Math.min(this.#fullSinceMs, nowMs);
-    const isLasting = nowMs - this.#fullSinceMs >= ahead * this.#turnMs;
-    if (!isLasting || !this.#hasExcess) return;
+    const lastingMs = Math.min(ahead * this.#turnMs, this.#memoryMs);
+    if (nowMs - this.#fullSinceMs < lastingMs || !this.#hasExcess) return;
     if (this.#provenMs === 0) this.#shortFromMs = nowMs;
     this.#provenMs = Math.max(this.#provenMs, ask.limitMs);
     this.#refusedAtMs = nowMs;
@@ -269,8 +271,9 @@ export function overloadText(actor: string): string {
 }
 
 /** The time of an ask that has waited for another `ms`. */
-export function later({ limitMs, waitedMs }: AskTime, ms: number): AskTime {
-  return { limitMs, waitedMs: waitedMs + ms };
+export function later(time: AskTime, ms: number): AskTime {
+  const { limitMs, waitedMs, overflow } = time;
+  return { limitMs, waitedMs: waitedMs + ms, overflow };
 }
 
 /** The deadline of an ask that has arrived at `atMs`. */

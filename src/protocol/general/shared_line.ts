@@ -84,7 +84,11 @@ export class SharedLine<Item> {
     }
     const nowMs = this.#loads ? this.#host.nowMs() : -Infinity;
     const sinceMs = arrivedAtMs ?? nowMs, deadline = deadlineAt(sinceMs, time);
-    if (actor !== undefined) this.#loads?.shedderOf(actor).offered(nowMs);
+    if (this.#loads && actor !== undefined) {
+      const shedder = this.#loads.shedderOf(actor), overflow = time?.overflow;
+      shedder.offered(nowMs, 1 + (overflow ?? 0));
+      if (overflow) shedder.overflowed(this.size, deadline, nowMs);
+    }
     const shedBy = undefined;
     this.#entries.push({ item, actor, sinceMs, time, deadline, shedBy });
   }
