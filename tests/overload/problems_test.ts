@@ -80,6 +80,11 @@ for (const kind of someOf("operators see an overload", kinds)) {
       new RegExp(`^${name} on \\S+ is ${rates}$`, "m"),
     );
 
+    if (kind !== "named") {
+      const { err } = await asked(world, "top", "shop", ...root);
+      assert.match(err, new RegExp(`^warning: ${name} on \\S+ is ${rates}$`));
+    }
+
     await pass(15);
     const { text } = await world.ask("GET", "/metrics", { as: as.scraper });
     const counted = (outcome: string) =>
