@@ -2,10 +2,26 @@
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
 import { postpone, reply } from "rookery";
+import { connect } from "rookery/client";
+import { serve } from "rookery/serve";
 import { SeededRandom } from "rookery/sim";
 import { assign, createMachine } from "xstate";
-import { Cluster, kinds, outcomeOf, upTo } from "../postpone/cluster.ts";
-import { Site, testPages, ways } from "../postpone/pages.ts";
+import { EntryFlag } from "../../src/protocol/served.ts";
+import {
+  Cluster,
+  kinds,
+  name,
+  outcomeOf,
+  slowAppends,
+  upTo,
+} from "../postpone/cluster.ts";
+import {
+  plainRequest,
+  shop,
+  Site,
+  testPages,
+  ways,
+} from "../postpone/pages.ts";
 import { scenario, someOf } from "../support/sim_scenario.ts";
 
 const buy = (item: string) => ({ type: "buy", item });
@@ -240,3 +256,131 @@ for (const { kind, way } of someOf("a rush of pages with cuts", all)) {
     { count: 2 },
   );
 }
+
+/** Serves a durable shop. */
+async function slowDurableShop(cluster: Cluster) {
+  const node = await cluster.start(), { clock } = cluster.sim;
+  const sell = {
+    actions: [
+      assign({ sold: ({ context, event }: any) => [...context.sold, event.n] }),
+      reply(() => "sold"),
+    ],
+  };
+  cluster.host(
+    node,
+    createMachine(
+      { context: { sold: [] }, on: { tea: sell, cake: sell } } as any,
+    ),
+  );
+  const replies = { tea: String, cake: String };
+  const exposed = {
+    events: ["tea", "cake"],
+    authorize: () => true,
+    view: { snapshot: () => ({}), replies },
+  };
+  const api = serve(node, { [name]: exposed } as any, { clock, batches: true });
+  const client: any = connect("http://localhost/api", {
+    clock,
+    random: new SeededRandom(1),
+    fetch: (url: string, init: RequestInit) => api(new Request(url, init)),
+  } as any);
+  const actor = client.actor(name, "1");
+  await cluster.settle(actor.ask({ type: "tea", n: -1 }));
+  /** Posts a batch, and returns the turn or the error code of each entry that has one. */
+  const post = async (events: readonly unknown[]) => {
+    const request = plainRequest("events", { lane: "lane-1", events });
+    const text = await cluster.settle(api(request).then((it) => it.text()));
+    const answers = [
+      ...text.matchAll(/^data: \[(\d+),.*"(?:turn|code)":"(\w+)"/gm),
+    ];
+    return Object.fromEntries(answers.map(([, at, what]) => [at, what]));
+  };
+  return { actor, post, own: cluster.actorAt(node) };
+}
+
+Deno.test("a server refuses the asks of a batch that a durable actor can't reach in time, but no send", async () => {
+  await using cluster = new Cluster("durable", { link: slowAppends(100) });
+  const { actor, own } = await slowDurableShop(cluster);
+  const outcomes = await cluster.outcomes([
+    ...upTo(60).map((n) => actor.ask({ type: "tea", n }, { timeoutMs: 2_050 })),
+    actor.send({ type: "cake", n: 61 }),
+  ]);
+  await cluster.advance(10_000);
+  const { sold } = await cluster.contextOf(own);
+  assert.deepEqual(new Set(outcomes), new Set(["sold", "busy", undefined]));
+  assert.deepEqual(sold, [-1, ...upTo(outcomes.indexOf("busy")), 61]);
+  assert.ok(sold.length > 18, `${sold}`);
+});
+
+for (
+  const [type, first, repeat, sold] of [
+    ["tea", { 8: "busy" }, { 0: "passed" }, [-1, ...upTo(8), 10]],
+    ["cake", { 8: "busy", 9: "early" }, {}, [-1, ...upTo(9)]],
+  ] as const
+) {
+  Deno.test(`an ask whose refusal was lost doesn't run behind a later ${type}`, async () => {
+    await using cluster = new Cluster("durable", { link: slowAppends(100) });
+    const { post, own } = await slowDurableShop(cluster);
+    const { ASK, REPEATED } = EntryFlag, tea = { type: "tea", n: 9 };
+    const answers = await post([
+      ...upTo(8).map((n) => [n, n > 1 ? 1 : 0, n - 1, ASK, { type: "tea", n }]),
+      [9, 1, 8, ASK, tea, null, null, [3_000, 2_900]],
+      [10, 1, 9, ASK, { type, n: 10 }],
+    ]);
+    assert.deepEqual(answers, first);
+    assert.deepEqual(await post([[9, 0, 0, ASK | REPEATED, tea]]), repeat);
+    assert.deepEqual((await cluster.contextOf(own)).sold, sold);
+  });
+}
+
+Deno.test("a server leaves a repeated ask to its actor", async () => {
+  await using cluster = new Cluster("durable", { link: slowAppends(100) });
+  const { post } = await slowDurableShop(cluster),
+    { ASK, REPEATED } = EntryFlag;
+  const entries = upTo(9).map((
+    n,
+  ) => [
+    n,
+    n > 1 ? 1 : 0,
+    n - 1,
+    ASK | REPEATED,
+    { type: "tea", n },
+    null,
+    null,
+    [3_000, 2_900],
+  ]);
+  assert.deepEqual(await post(entries), {});
+});
+
+Deno.test("a retry after busy doesn't run as another user, whose cookie has arrived meanwhile", async () => {
+  for (const kind of ["named", "keyed"] as const) {
+    await using cluster = new Cluster(kind);
+    const { host, actor: own } = await cluster.run(shop, { postponedMax: 1 });
+    const { clock } = cluster.sim, spawned = kind === "named";
+    own.send(buy("0"));
+    await cluster.advance(100);
+    let user = "ann";
+    const exposed = {
+      spawned,
+      events: ["buy"],
+      authorize: () => true,
+      view: () => ({}),
+    };
+    const api = serve(host, { [name]: exposed } as any, {
+      clock,
+      identify: () => user,
+    });
+    const client: any = connect("http://localhost/api", {
+      clock,
+      fetch: (url: string, init: RequestInit) => api(new Request(url, init)),
+    } as any);
+    const asked = outcomeOf(
+      client.actor(name, spawned ? undefined : "1").ask(buy("a")),
+    );
+    await cluster.advance(100);
+    user = "bob";
+    own.send({ type: "open" });
+    assert.equal(await cluster.settle(asked), "busy");
+    assert.equal((await cluster.contextOf(own)).sold, "0");
+  }
+});

@@ -51,7 +51,9 @@ export async function checkRush(rush: Rush, seed: number): Promise<void> {
   const figures = await runRush(rush, seed), shown = JSON.stringify(figures);
   const coldMsMax = 750 + stepsMs[rush.load] + 2 * (rush.delayMs ?? 0);
   assert(figures.goodput >= 90, `Too few answers: ${shown}`);
-  assert(figures.busyMs < timeoutMs / 2, `Late refusals: ${shown}`);
+  // A page retries during the first half of its timeout, and its last attempt may be refused only at its turn.
+  const busyMsMax = timeoutMs / 2 + (rush.via === "page" ? 750 : 0);
+  assert(figures.busyMs < busyMsMax, `Late refusals: ${shown}`);
   assert(figures.recoveryMs <= 1_200, `Slow recovery: ${shown}`);
   assert(figures.coldMs <= coldMsMax, `Another actor waits: ${shown}`);
 }
