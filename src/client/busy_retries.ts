@@ -11,21 +11,10 @@
  */
 import { ClientError, OtherUser } from "./error.ts";
 import { DELAY_MS_MAX } from "./limits.ts";
+import type { AfterBusy } from "./page_event.ts";
 import { TIMEOUT_MS } from "./platform.ts";
 import type { Transport } from "./transport.ts";
-import type { SendOptions, WaitOptions } from "./types.ts";
-
-/** What a retry knows of the attempts before it. */
-interface AfterBusy {
-  /** The part of its timeout that has passed. */
-  readonly waitedMs: number;
-  /** The hash of the only user as whom it may run, if that is known. */
-  readonly user: string | undefined;
-}
-
-export interface CallOptions extends SendOptions {
-  readonly afterBusy?: AfterBusy;
-}
+import type { WaitOptions } from "./types.ts";
 
 /** Takes whether a refused ask is tried again. */
 type Resume = (retries: boolean) => void;
