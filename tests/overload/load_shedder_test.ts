@@ -130,6 +130,14 @@ Deno.test("a flood ends a second after its last ask", () => {
   assert.equal(shedder.isFlooded(3_900), false);
 });
 
+Deno.test("a line with long batches remembers a flood for four of them", () => {
+  const shedder = flooded();
+  shedder.batchMs = 1_000;
+  shedder.offered(2_900, 1_000);
+  assert.equal(shedder.isFlooded(6_899), true);
+  assert.equal(shedder.isFlooded(6_900), false);
+});
+
 Deno.test("a flood ends although the load stays close to the actor's rate", () => {
   const shedder = flooded();
   for (let nowMs = 3_000; nowMs <= 3_900; nowMs += 100) shedder.offered(nowMs);

@@ -37,11 +37,13 @@ function outcomesFrom(calls: readonly Call[], fromMs: number): Set<unknown> {
 
 testKinds(
   kinds,
-  "all callers succeed again 10 s after a minute at twice the capacity",
+  "at twice the capacity, the excess gets busy, and all callers succeed again 2 s later",
   async (cluster) => {
     const { calls } = await overload(cluster, {});
-    assert.deepEqual(outcomesFrom(calls, 0), new Set(["ok", "timeout"]));
-    assert.deepEqual(outcomesFrom(calls, peakMs + 10_000), new Set(["ok"]));
+    assert.deepEqual(outcomesFrom(calls, 0), new Set(["ok", "busy"]));
+    assert.deepEqual(outcomesFrom(calls, peakMs + 2_000), new Set(["ok"]));
+    const served = calls.filter(({ outcome }) => outcome === "ok");
+    assert(served.filter(({ atMs }) => atMs < peakMs).length >= 590);
     assert.deepEqual(cluster.dropped, []);
   },
 );

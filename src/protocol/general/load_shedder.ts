@@ -25,8 +25,8 @@ const AHEAD_MIN = 2, AHEAD_MS_MIN = 50;
 /** The usual turn is the mean of the latest ones without their longest. */
 const TURNS_MIN = 4, TURNS_MAX = 16;
 
-/** How long a line remembers an excess: in ms, or in turns if those take longer. */
-const MEMORY_MS = 1_000, MEMORY_TURNS = 10;
+/** How long a line remembers an excess: in ms, or in turns or batches if those take longer. */
+const MEMORY_MS = 1_000, MEMORY_TURNS = 10, MEMORY_BATCHES = 4;
 
 /** Shortest time between two searches of a line, in ms. */
 const SEARCH_MS = 20;
@@ -60,6 +60,8 @@ export interface OverloadListener {
 const none: readonly never[] = [];
 
 export class LoadShedder {
+  /** For a line that takes several events at once: how long that may take, in ms. */
+  batchMs = 0;
   readonly #actor: string;
   readonly #listener: OverloadListener | undefined;
   readonly #turns: number[] = [];
@@ -210,7 +212,8 @@ export class LoadShedder {
   }
 
   get #memoryMs(): number {
-    return Math.max(MEMORY_MS, MEMORY_TURNS * this.#turnMs);
+    const batchesMs = MEMORY_BATCHES * this.batchMs;
+    return Math.max(MEMORY_MS, MEMORY_TURNS * this.#turnMs, batchesMs);
   }
 
   get #hasExcess(): boolean {
