@@ -1,0 +1,251 @@
+// deno-lint-ignore-file no-explicit-any
+import assert from "node:assert/strict";
+import { fromHandlers, reply } from "rookery";
+import { effectId, fromSteps } from "rookery/durable";
+import { createMachine, emit, fromPromise } from "xstate";
+import { isWorkId } from "../../src/protocol/messaging/work_ids.ts";
+import { someOf } from "../support/sim_scenario.ts";
+import { outcomeOf, tally } from "./cluster.ts";
+import { type Call, DurableCluster } from "./durable_cluster.ts";
+
+const brief = { timeoutMs: 2_000 };
+
+const answeredFrom = (calls: readonly Call[], fromMs: number) =>
+  calls.filter(({ outcome, atMs }) => outcome === "answered" && atMs >= fromMs);
+
+const longestMs = (calls: readonly Call[]) =>
+  Math.max(...calls.map(({ tookMs }) => tookMs));
+
+const outcomesFrom = (calls: readonly Call[], fromMs: number) =>
+  new Set(calls.filter(({ atMs }) => atMs >= fromMs).map((it) => it.outcome));
+
+Deno.test("the line gets short although 1,024 calls wait before any times out", async () => {
+  const cluster = new DurableCluster(), { hot } = await cluster.startShop(2);
+  const calls = await cluster.rush(
+    1_250,
+    9_000,
+    (n) => hot.ask({ type: "cpu", n }),
+  );
+  const answered = answeredFrom(calls, 7_000);
+  assert.deepEqual(outcomesFrom(calls, 0), new Set(["answered", "busy"]));
+  assert(answered.length >= 900, `${answered.length} answers`);
+  assert(longestMs(answered) < 700, `${longestMs(answered)} ms`);
+});
+
+Deno.test("one burst beyond 1,024 calls costs no call that was taken", async () => {
+  const cluster = new DurableCluster(), { hot } = await cluster.startShop(2);
+  const calls = await cluster.rush(
+    3_000,
+    600,
+    (n) => hot.ask({ type: "cpu", n }),
+  );
+  const refused = calls.filter(({ outcome }) => outcome !== "answered");
+  assert(refused.length > 0);
+  assert.equal(Math.round(longestMs(refused)), 0);
+});
+
+Deno.test("the callers of several nodes share an overloaded actor", async () => {
+  const cluster = new DurableCluster({ commitMs: 3 });
+  const handles = [(await cluster.startShop(20)).hot];
+  for (let n = 1; n < 4; n++) {
+    handles.push(await cluster.reach(await cluster.startFront()));
+  }
+  const calls = await cluster.rush(
+    200,
+    10_000,
+    (n) => handles[n % 4].ask({ type: "cpu", n }, brief),
+  );
+  const answered = answeredFrom(calls, 5_000);
+  assert.deepEqual(outcomesFrom(calls, 5_000), new Set(["answered", "busy"]));
+  assert(answered.length >= 220, `${answered.length} answers`);
+  assert(longestMs(answered) < 700, `${longestMs(answered)} ms`);
+  const shares = Object.values(tally(answered.map(({ n }) => `${n % 4}`)));
+  assert(shares.length === 4 && Math.min(...shares) >= 20, `${shares}`);
+});
+
+Deno.test("an actor whose store is its bottleneck goes on answering", async () => {
+  // It can answer 256 asks with each commit.
+  const cluster = new DurableCluster({ commitMs: 500 });
+  const { hot } = await cluster.startShop(0);
+  const calls = await cluster.rush(
+    1_000,
+    8_000,
+    (n) => hot.ask({ type: "cpu", n }, { timeoutMs: 1_500 }),
+  );
+  const { length } = answeredFrom(calls, 4_000);
+  assert(length >= 0.8 * 8 * 256, `${length} answers`);
+});
+
+for (const type of ["cpu", "work"]) {
+  Deno.test(`sends, repeats and patient callers pass a flood of ${type}`, async () => {
+    const cluster = new DurableCluster(), { hot } = await cluster.startShop(50);
+    const first = () => hot.ask({ type, n: -1 }, { ...brief, id: "first" });
+    await cluster.sim.settle(first());
+    const calls = await cluster.rush(80, 10_000, async (n) => {
+      if (n % 40 === 0) return hot.send({ type, n });
+      if (n % 40 === 1) return assert.equal(await first(), 0);
+      const timeoutMs = n % 40 === 2 ? 60_000 : n % 40 === 3 ? Infinity : 2_000;
+      await hot.ask({ type, n }, { timeoutMs });
+    });
+    const spared = calls.filter(({ n }) => n % 40 < 4);
+    assert.deepEqual(outcomesFrom(spared, 0), new Set(["answered"]));
+    assert.deepEqual(outcomesFrom(calls, 6_000), new Set(["answered", "busy"]));
+    const sold = await cluster.sim.settle<any>(hot.ask({ type: "look" }));
+    const lost = spared.filter(({ n }) => n % 40 !== 1 && !sold.includes(n));
+    assert.deepEqual(lost, []);
+  });
+}
+
+Deno.test("a postponed ask keeps its place once a retry has joined it", async () => {
+  const cluster = new DurableCluster(), { hot } = await cluster.startShop(100);
+  const ask = (n: number, timeoutMs: number) =>
+    outcomeOf(hot.ask({ type: "work", n }, { timeoutMs, id: `${n}` }));
+  const firsts = Array.from({ length: 40 }, (_, n) => ask(n, 2_000));
+  await cluster.sim.advanceAsync(200);
+  assert.equal(await cluster.sim.settle(ask(38, 60_000)), "answered");
+  const outcomes = await Promise.all(firsts);
+  assert.deepEqual(outcomes.slice(37), ["busy", "timeout", "busy"]);
+});
+
+Deno.test("a refusal says that the actor is busy, and hasn't processed the ask", async () => {
+  const cluster = new DurableCluster(), { hot } = await cluster.startShop(100);
+  const asks = Array.from(
+    { length: 40 },
+    (_, n) => hot.ask({ type: "cpu", n }, brief),
+  );
+  const { reason } = (await cluster.sim.settle<any>(Promise.allSettled(asks)))
+    .at(-1);
+  assert.equal(reason.code, "busy");
+  assert.match(reason.message, /^shop\/hot is busy.*hasn't processed this one/);
+});
+
+Deno.test("the busy of a nested ask doesn't reach the outer caller as busy", async () => {
+  const cluster = new DurableCluster();
+  const { host: { node }, front } = await cluster.startShop(100);
+  const buy = () => node.actor("shop", "hot").ask({ type: "work" }, brief);
+  node.host(
+    "chart",
+    createMachine({ on: { buy: { actions: reply(buy) } } } as any),
+  );
+  node.host("handlers", fromHandlers({ context: {}, work: { buy } }));
+  await cluster.sim.advanceAsync(1_000);
+  const asks = Array.from(
+    { length: 60 },
+    (_, n) =>
+      outcomeOf(
+        front.actor(n % 2 ? "chart" : "handlers", `${n}`).ask({ type: "buy" }),
+      ),
+  );
+  const outcomes = await cluster.sim.settle(Promise.all(asks));
+  assert(!outcomes.includes("busy"), JSON.stringify(tally(outcomes)));
+  for (const last of outcomes.slice(-2)) assert.match(last, /is busy/);
+});
+
+/** Logic that asks once, and whether that ask is exempt in a durable actor. */
+const callers: Record<
+  string,
+  [(ask: (id: string) => Promise<unknown>) => any, boolean]
+> = {
+  "its effectId": [
+    (ask) => fromPromise(({ self }) => ask(effectId(self))),
+    true,
+  ],
+  "an id that contains its effectId": [
+    (ask) => fromPromise(({ self }) => ask(`a${effectId(self)} tea`)),
+    true,
+  ],
+  "an id that contains a step's id": [
+    (ask) =>
+      fromSteps(({ step }) => step("ask", ({ id }) => ask(`cafe${id}-1`))),
+    true,
+  ],
+  "an id of its own": [
+    (ask) =>
+      fromSteps(({ step }) => step("ask", () => ask(crypto.randomUUID()))),
+    false,
+  ],
+};
+
+const stores = { durable: {}, saved: { store: { everyMs: 1_000 } } };
+
+for (
+  const [type, shopOptions] of someOf(
+    "asks of work",
+    [["cpu", {}], ["work", {}], ["work", { store: false }]] as const,
+  )
+) {
+  Deno.test(`only durable work with its own key is never refused: ${type} ${JSON.stringify(shopOptions)}`, async () => {
+    const cluster = new DurableCluster();
+    const { hot } = await cluster.startShop(50, shopOptions);
+    const { node } = await cluster.startHost();
+    const outcomes: Record<string, string[]> = {}, ids: string[] = [];
+    const expected: Record<string, boolean> = {}, types: string[] = [];
+    for (const [kind, options] of Object.entries(stores)) {
+      for (const [name, [logicOf, isExempt]] of Object.entries(callers)) {
+        const label = `${kind}: ${name}`, own: string[] = outcomes[label] = [];
+        const src = logicOf(async (id) => {
+          ids.push(id);
+          const shop = node.actor("shop", "hot");
+          own.push(
+            await outcomeOf(shop.ask({ type, n: -1 }, { ...brief, id })),
+          );
+        });
+        const states = {
+          idle: { on: { go: "asking" } },
+          asking: { invoke: { src } },
+        };
+        const order = `order${types.length}`;
+        node.host(order, createMachine({ initial: "idle", states }), options);
+        types.push(order);
+        expected[label] = isExempt && kind === "durable";
+      }
+    }
+    await cluster.reach(node);
+    for (let n = 0; n < 4 * types.length; n++) {
+      void cluster.sleep(5_000 + 150 * (n + cluster.chance())).then(() =>
+        node.actor(types[n % types.length], `${n}`).send({ type: "go" })
+      );
+    }
+    await cluster.rush(160, 10_000, (n) => hot.ask({ type, n }, brief));
+    await cluster.sim.advanceAsync(3_000);
+    const spared = Object.entries(outcomes).map(([label, all]) => {
+      assert.equal(all.length, 4);
+      return [label, all.every((it) => it === "answered")];
+    });
+    assert.deepEqual(Object.fromEntries(spared), expected);
+    assert.deepEqual(ids.filter(isWorkId), [], "a key outlasts its work");
+  });
+}
+
+const obstacles = {
+  "1,024 calls wait": (_: DurableCluster, lot: any) => {
+    for (let n = 0; n < 1_024; n++) void lot.ask({ type: "bid" });
+  },
+  "earlier events outlast its timeout": (_: DurableCluster, lot: any) => {
+    for (let n = 0; n < 600; n++) lot.send({ type: "slow" });
+  },
+};
+
+for (const [name, obstruct] of Object.entries(obstacles)) {
+  Deno.test(`a listener gets onMissed if it registers late, since ${name}`, async () => {
+    const cluster = new DurableCluster();
+    const { node, compute } = await cluster.startHost();
+    const on = {
+      bid: { actions: () => {} },
+      slow: { actions: reply(() => compute(50)) },
+      close: { actions: emit({ type: "closed" }) },
+    };
+    node.host("lot", createMachine({ on } as any));
+    const lot = node.actor("lot", "1"), heard: string[] = [];
+    await cluster.sim.settle(lot.ask({ type: "bid" }));
+    obstruct(cluster, lot);
+    lot.on("closed", () => heard.push("closed"), {
+      onMissed: () => heard.push("missed"),
+    });
+    lot.send({ type: "close" });
+    await cluster.sim.advanceAsync(45_000);
+    await cluster.sim.settle(lot.ask({ type: "close" }));
+    await cluster.sim.advanceAsync(1_000);
+    assert.deepEqual(heard, ["missed", "closed"]);
+  });
+}
