@@ -13,8 +13,14 @@ import type {
 import { WAITING_MAX } from "../../protocol/messaging/backlog.ts";
 import { deadlineOf, isShed, type Item, type Turn } from "../actor/turn.ts";
 import { type Batch, overloaded } from "../format/message.ts";
-import type { Mailbox } from "./mailbox.ts";
+import { type Mailbox, TURN_MAX } from "./mailbox.ts";
 import type { TurnLimit } from "./turn_limit.ts";
+
+/** Limit of the steps for which asks are spared, in ms. It is half of the longest wait in a flood. */
+const SPARED_MS = 250;
+
+/** The time that an answer needs to reach its caller, in ms. */
+const MARGIN_MS = 50;
 
 export class Shedding {
   readonly #shedder: LoadShedder;
@@ -24,6 +30,8 @@ export class Shedding {
   #sinceMs: number | undefined;
   /** What an item has cost in the previous turn, with its share of the commit. */
   #itemMs = Infinity;
+  /** The same without that share. */
+  #stepMs = 0;
 
   constructor(shedder: LoadShedder, mailbox: Mailbox, turnLimit: TurnLimit) {
     this.#shedder = shedder;
@@ -44,16 +52,16 @@ export class Shedding {
 
   /** Call it before a turn takes its items. */
   shed(wallMs: number): void {
-    const { waiting } = this.#mailbox;
-    if (waiting.length === 0) return;
+    const line = this.#mailbox.waiting.filter((item) => !isShed(item));
+    if (line.length === 0) return;
     this.#sinceMs ??= wallMs;
-    const line = {
-      [Symbol.iterator]: (): Iterator<Item> =>
-        waiting.values().filter((it) => !isShed(it)),
+    const spared = this.#sparedIn(line, wallMs), { commitMs } = this.#turnLimit;
+    const refusable = (item: Item): Deadline | undefined => {
+      const deadline = spared.has(item) ? undefined : deadlineOf(item);
+      // A caller that doesn't wait for even one commit means to come back with its id.
+      return deadline && deadline.limitMs > commitMs ? deadline : undefined;
     };
-    for (
-      const item of this.#shedder.shed(line, this.#deadlineOf, wallMs, true)
-    ) {
+    for (const item of this.#shedder.shed(line, refusable, wallMs, true)) {
       if (item.type === "message") item.isShed = true;
     }
   }
@@ -72,14 +80,30 @@ export class Shedding {
     const itemMs = (wallMs - sinceMs) / served;
     const usualMs = Math.min(itemMs, 2 * this.#itemMs);
     this.#itemMs = itemMs;
+    const { ms, commitMs } = this.#turnLimit;
+    shedder.batchMs = ms + commitMs;
+    this.#stepMs = Math.max(0, usualMs - commitMs / served);
     for (let n = 0; n < served; n++) shedder.measured(usualMs);
   }
 
-  /** A caller that doesn't wait for even one commit means to come back with its id. */
-  readonly #deadlineOf = (item: Item): Deadline | undefined => {
-    const deadline = deadlineOf(item);
-    return deadline && deadline.limitMs > this.#turnLimit.commitMs
-      ? deadline
-      : undefined;
-  };
+  /**
+   * The items that the next turn answers in time. With slow commits, all of them have waited for long, but refusing them would
+   * only leave a commit unused.
+   */
+  #sparedIn(line: readonly Item[], wallMs: number): ReadonlySet<Item> {
+    const spared = new Set<Item>(), { ms, commitMs } = this.#turnLimit;
+    const stepsMs = Math.min(ms, SPARED_MS, line.length * this.#stepMs);
+    const count = Math.min(
+      TURN_MAX,
+      Math.ceil(stepsMs / this.#stepMs) || line.length,
+    );
+    const answeredMs = wallMs + stepsMs + commitMs + MARGIN_MS;
+    for (const item of line) {
+      if (spared.size === count) break;
+      if ((deadlineOf(item)?.untilMs ?? Infinity) > answeredMs) {
+        spared.add(item);
+      }
+    }
+    return spared;
+  }
 }

@@ -22,6 +22,11 @@ export class TurnLimit {
     return Math.min(Math.max(TURN_MS, COMMITS * this.commitMs), TURN_MS_MAX);
   }
 
+  /** The pause after a turn that has run out of time. Its answers leave meanwhile, and its callers pass their next asks on. */
+  get pauseMs(): number {
+    return this.ms / TURN_MS;
+  }
+
   committed(tookMs: number): void {
     // The first commit may include the opening of a connection.
     if (this.#latestMs < Infinity) {
