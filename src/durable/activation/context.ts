@@ -135,8 +135,9 @@ export class Context {
     this.mailbox.remove("work_event");
   }
 
-  add(item: Item): void {
-    this.mailbox.add(item);
+  add(item: Item, goesFirst = false): void {
+    if (goesFirst) this.mailbox.addFirst({ ...item, atMs: undefined });
+    else this.mailbox.add(item);
     this.stopResting();
   }
 
