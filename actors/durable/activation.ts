@@ -22,6 +22,9 @@ const turn = {
 /** Whether the work of a stored state may start. */
 const release = { ...next, "lease is in doubt": "doubting" };
 
+/** The same after a turn, which may have many effects. */
+const effects = { ...release, "effects take long": "releasing" };
+
 const stall = { "store fails": "stalled" };
 
 export const activationMachine = setup({}).createMachine({
@@ -47,7 +50,7 @@ export const activationMachine = setup({}).createMachine({
     writing: {
       description: "Waits for the store to accept the append of its turn.",
       on: {
-        ...release,
+        ...effects,
         ...stall,
         "append is rejected": "comparing",
         "message is refused": "writing",
@@ -58,7 +61,7 @@ export const activationMachine = setup({}).createMachine({
     comparing: {
       description:
         "Reads the row to learn whether its own append or another one was stored.",
-      on: { ...release, ...stall },
+      on: { ...effects, ...stall },
     },
     verifying: {
       description:
@@ -68,7 +71,12 @@ export const activationMachine = setup({}).createMachine({
     doubting: {
       description:
         "The state is stored. Its work waits until the lease is renewed or lost.",
-      on: release,
+      on: effects,
+    },
+    releasing: {
+      description:
+        "The state is stored. Its effects pause, so that timers and sockets get a turn.",
+      on: effects,
     },
     resting: {
       description: "Waits for an item or for its time.",

@@ -57,6 +57,43 @@ Deno.test("two hot keys don't lengthen each other's turns", async () => {
   assert(longestMs() <= 100, `${longestMs()} ms`);
 });
 
+Deno.test("slow custom actions don't hold their node, and run once, in their order", async () => {
+  const cluster = new DurableCluster(), host = await cluster.startHost();
+  const front = await cluster.startFront(), done: number[] = [];
+  const act = ({ event }: any) => void (host.compute(10), done.push(event.n));
+  const on = { look: { actions: () => {} }, cpu: { actions: act } };
+  host.node.host("shop", createMachine({ on }));
+  const hot = await cluster.reach(front), longestMs = watchStalls(host.clock);
+  await cluster.sim.settle(burst(hot, 300));
+  assert.deepEqual(done, upTo(300));
+  assert(longestMs() <= 100, `${longestMs()} ms`);
+
+  const calls = await cluster.rush(
+    300,
+    6_000,
+    (n) => hot.ask({ type: "cpu", n }, { timeoutMs: 1_000 }),
+  );
+  const late = calls.filter(({ atMs }) => atMs >= 3_000);
+  const { answered, timeout } = tally(late.map(({ outcome }) => outcome));
+  assert(
+    answered! >= 270 && !timeout,
+    `${answered} answers, ${timeout} timeouts`,
+  );
+});
+
+Deno.test("a node that stops while custom actions pause runs the rest", async () => {
+  const cluster = new DurableCluster(), host = await cluster.startHost();
+  const done: number[] = [];
+  const act = ({ event }: any) => void (host.compute(100), done.push(event.n));
+  host.node.host("shop", createMachine({ on: { cpu: { actions: act } } }));
+  for (const n of upTo(200)) {
+    host.node.actor("shop", "1").send({ type: "cpu", n });
+  }
+  await cluster.sim.advanceAsync(500);
+  await cluster.sim.settle(host.node.stop());
+  assert.deepEqual(done, upTo(200));
+});
+
 Deno.test("postponed events that become ready together don't hold their node", async () => {
   const cluster = new DurableCluster(), host = await cluster.startHost();
   const take = assign(({ context, event }: any) => {
@@ -193,6 +230,21 @@ for (const [name, isBlocked, commitsMax] of shares) {
     );
   });
 }
+
+Deno.test("asks fail together if the first step of their actor refuses", async () => {
+  const cluster = new DurableCluster(), { node } = await cluster.startHost();
+  let starts = 0;
+  const context = () => {
+    throw new Blocked(`start ${++starts}`);
+  };
+  node.host("stock", createMachine({ context, on: { buy: {} } }));
+  const asks = upTo(3).map(() =>
+    outcomeOf(node.actor("stock", "tea").ask({ type: "buy" }))
+  );
+  for (const outcome of await cluster.sim.settle(Promise.all(asks))) {
+    assert.match(outcome, /start \d$/);
+  }
+});
 
 Deno.test("a bug among refusals fails alone, and is reported once", async () => {
   const cluster = new DurableCluster(), { node } = await cluster.startHost();

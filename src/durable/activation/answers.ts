@@ -17,6 +17,7 @@ import { Outbox } from "./outbox.ts";
 import { proceed } from "./pauses.ts";
 import { PutOff } from "./put_off.ts";
 import { Shedding } from "./shedding.ts";
+import { EffectTime } from "./turn_limit.ts";
 
 /** Performs the effects of the stored state, and then answers the turn that led to it. */
 export function release(context: Context, turn: Turn | undefined): void {
@@ -28,7 +29,22 @@ export function release(context: Context, turn: Turn | undefined): void {
   // A missed timer would abort a promise or a child just after that has had its effect.
   const waits = context.order.isCatchingUp(loaded, host.clock.wallMs()) ||
     loaded.exists && context.order.isStoppedAtOnce(turn);
-  if (!loaded.release(mayStart, () => host.isLeaseSure, waits)) {
+  // The effects of a single step run without a break.
+  const isShared = turn && (turn.items.length > 1 || turn.hasReleased);
+  const time = isShared && !context.isAbandoned
+    ? new EffectTime(host.clock, context.turnLimit.ms)
+    : undefined;
+  const isDone = loaded.release(
+    mayStart,
+    () => host.isLeaseSure,
+    waits,
+    time?.isUp,
+  );
+  context.effectsMs += time?.spentMs ?? 0;
+  if (!isDone && time?.wasUp) {
+    return context.enter({ type: "releasing", turn: turn! });
+  }
+  if (!isDone) {
     // The answer of the store may be so late that another replica has taken the actor over, and has run this work.
     host.doubtLease();
     return context.enter({ type: "doubting", turn });
@@ -78,6 +94,8 @@ export function answer(context: Context, turn: Turn): void {
   turn.dropped?.forEach(({ event, outcome }) =>
     context.host.dropped(context.id, event, outcome)
   );
+  context.mailbox.fit(context.effectsMs / context.turnLimit.ms);
+  context.effectsMs = 0;
   context.mailbox.finish();
   if (items.length > 0) keepPace(context, turn);
   context.putOff?.afterTurn(turn, hasRoom(context.actor.loaded));

@@ -27,6 +27,8 @@ export class Context {
   readonly mailbox: Mailbox = new Mailbox();
   readonly order: TimeOrder = new TimeOrder(this.mailbox);
   readonly turnLimit: TurnLimit = new TurnLimit();
+  /** How long the effects of the present turn have taken so far, in ms. */
+  effectsMs = 0;
   /** Only once a turn has left items behind. */
   shedding: Shedding | undefined;
   outbox: Outbox | undefined;

@@ -38,6 +38,7 @@ function takes(state: State, input: Input["type"]): boolean {
       return input === "accepted" || input === "rejected" ||
         input === "refused" || input === "failed";
     case "doubting":
+    case "releasing":
     case "resting":
     case "stalled":
     case "backing_off":
@@ -92,6 +93,7 @@ export function checkState(state: State, actor: Actor, mailbox: Mailbox): void {
       check(state, !actor.loaded.isChanged, "the turn has changed nothing");
       return check(state, isTaken(state.turn, mailbox), OWN_ITEMS);
     case "doubting":
+    case "releasing":
       return state.turn
         ? check(state, isTaken(state.turn, mailbox), OWN_ITEMS)
         : check(state, !hasTaken, NO_TURN);

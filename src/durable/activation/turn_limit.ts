@@ -1,8 +1,9 @@
 /**
- * How long the steps of one turn may take. A short turn lets other actors, timers and sockets run, but each turn costs a commit.
+ * How long the steps of one turn may take, and its effects too. A short turn lets other actors, timers and sockets run, but each turn costs a commit.
  *
  * @module
  */
+import type { Clock } from "../../ports/world.ts";
 
 /** The limit with a fast store, in ms. */
 const TURN_MS = 40;
@@ -34,4 +35,29 @@ export class TurnLimit {
     }
     this.#latestMs = tookMs;
   }
+}
+
+/** Measures effects that run without a break. A turn without any doesn't read the clock. */
+export class EffectTime {
+  wasUp = false;
+  readonly #clock: Clock;
+  readonly #limitMs: number;
+  #sinceMs: number | undefined;
+
+  constructor(clock: Clock, limitMs: number) {
+    this.#clock = clock.plain ?? clock;
+    this.#limitMs = limitMs;
+  }
+
+  get spentMs(): number {
+    return this.#sinceMs === undefined
+      ? 0
+      : this.#clock.nowMs() - this.#sinceMs;
+  }
+
+  /** Call it before each effect. */
+  readonly isUp = (): boolean => {
+    const nowMs = this.#clock.nowMs();
+    return this.wasUp = nowMs - (this.#sinceMs ??= nowMs) >= this.#limitMs;
+  };
 }
