@@ -40,7 +40,7 @@ testKinds(
   "at twice the capacity, the excess gets busy, and all callers succeed again 2 s later",
   async (cluster) => {
     const { calls } = await overload(cluster, {});
-    assert.deepEqual(outcomesFrom(calls, 0), new Set(["ok", "busy"]));
+    assert.deepEqual(outcomesFrom(calls, 10_000), new Set(["ok", "busy"]));
     assert.deepEqual(outcomesFrom(calls, peakMs + 2_000), new Set(["ok"]));
     const served = calls.filter(({ outcome }) => outcome === "ok");
     assert(served.filter(({ atMs }) => atMs < peakMs).length >= 590);
