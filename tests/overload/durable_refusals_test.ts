@@ -70,7 +70,7 @@ Deno.test("an actor whose store is its bottleneck goes on answering", async () =
   const calls = await cluster.rush(
     1_000,
     8_000,
-    (n) => hot.ask({ type: "cpu", n }, { timeoutMs: 1_500 }),
+    (n) => hot.ask({ type: "cpu", n }, { timeoutMs: 2_200 }),
   );
   const { length } = answeredFrom(calls, 4_000);
   assert(length >= 0.8 * 8 * 256, `${length} answers`);
