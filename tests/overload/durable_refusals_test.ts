@@ -3,6 +3,12 @@ import assert from "node:assert/strict";
 import { fromHandlers, reply } from "rookery";
 import { effectId, fromSteps } from "rookery/durable";
 import { createMachine, emit, fromPromise } from "xstate";
+import {
+  rememberInLane,
+  repeatedInLane,
+} from "../../src/durable/format/lanes.ts";
+import { overloaded } from "../../src/durable/format/message.ts";
+import { newBookkeeping } from "../../src/durable/format/record.ts";
 import { isWorkId } from "../../src/protocol/messaging/work_ids.ts";
 import { someOf } from "../support/sim_scenario.ts";
 import { outcomeOf, tally } from "./cluster.ts";
@@ -216,6 +222,20 @@ for (
     assert.deepEqual(ids.filter(isWorkId), [], "a key outlasts its work");
   });
 }
+
+Deno.test("a page's refusal stays busy however long later replies are, and only its program can try again", () => {
+  const bookkeeping = newBookkeeping("1");
+  const place = (n: number, first = 1) => ({ from: "~lane.buy", n, first });
+  const long = { type: "reply", value: "x".repeat(70_000) } as const;
+  const byHand = { ...place(1), isByHand: true } as const;
+  rememberInLane(bookkeeping, place(1), overloaded);
+  rememberInLane(bookkeeping, place(2), long);
+  rememberInLane(bookkeeping, place(3), long);
+  assert.equal(repeatedInLane(bookkeeping, place(1)), overloaded);
+  assert.equal(repeatedInLane(bookkeeping, byHand), undefined);
+  rememberInLane(bookkeeping, place(4, 4), long);
+  assert.equal(repeatedInLane(bookkeeping, byHand), undefined);
+});
 
 const obstacles = {
   "1,024 calls wait": (_: DurableCluster, lot: any) => {

@@ -231,6 +231,27 @@ for (const [name, isBlocked, commitsMax] of shares) {
   });
 }
 
+Deno.test("steps that cost more than a commit hardly run again for a refusal", async () => {
+  const cluster = new DurableCluster({ commitMs: 1 });
+  const { node, compute } = await cluster.startHost();
+  let steps = 0;
+  const answer = reply(({ event }: any) => {
+    steps++, compute(7);
+    if (event.n % 5 === 3) throw new Blocked("no");
+    return event.n;
+  });
+  node.host(
+    "stock",
+    createMachine({ on: { buy: { actions: answer } } } as any),
+  );
+  const asks = upTo(200).map((n) =>
+    outcomeOf(node.actor("stock", "tea").ask({ type: "buy", n }))
+  );
+  const outcomes = await cluster.sim.settle(Promise.all(asks));
+  assert.equal(tally(outcomes).answered, 160);
+  assert(steps <= 205, `${steps} steps`);
+});
+
 Deno.test("asks fail together if the first step of their actor refuses", async () => {
   const cluster = new DurableCluster(), { node } = await cluster.startHost();
   let starts = 0;

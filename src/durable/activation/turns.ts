@@ -17,6 +17,9 @@ import { afterFailedRead, proceed, restIfIdle, unload } from "./pauses.ts";
 import { adopt } from "./rows.ts";
 import type { Call, Input, Read } from "./states.ts";
 
+/** A step that takes no longer is always worth running again, in ms. Shorter times are too noisy to compare. */
+const CHEAP_STEP_MS = 1;
+
 interface StepOptions extends Partial<Pick<Intake, "isDue" | "unseen">> {
   /** Whether a read was skipped: that of the row, or that of the `unseen` receipts. */
   readonly isGuess?: boolean;
@@ -236,6 +239,9 @@ function step(
   } catch (error) {
     if (!isGuess) throw error;
   }
+  // A step that throws makes those before it run again. That pays only if they cost less than their own commits.
+  const cheapMs = Math.max(CHEAP_STEP_MS, context.turnLimit.commitMs);
+  if (context.actor.undoneStepMs > cheapMs) context.mailbox.narrow();
   if (turn) context.mailbox.shorten(turn.items, context.actor.isOutOfTime);
   // Polls leave the inbox of a parked actor out for a while.
   if (wasParked && !context.actor.loaded.isParked) context.hasInbox = true;
