@@ -138,6 +138,22 @@ Deno.test("a line with long batches remembers a flood for four of them", () => {
   assert.equal(shedder.isFlooded(6_900), false);
 });
 
+Deno.test("a line follows the flood of another for a second, and doesn't pass it on", () => {
+  const [follower, third] = [moving(2_900), moving(2_900)];
+  follower.follow(flooded(), 2_900);
+  third.follow(follower, 2_900);
+  assert.equal(third.isFlooded(2_900), false);
+  assert.equal(follower.refuses(6, ask(3_000, 2_900), 2_900), true);
+  assert.equal(follower.isFlooded(3_999), true);
+  assert.equal(follower.isFlooded(4_000), false);
+});
+
+Deno.test("the events of other flooded lines count toward the least length", () => {
+  const waited = ask(3_000, 2_000);
+  assert.equal(flooded().refuses(2, waited, 2_900), false);
+  assert.equal(flooded().refuses(2, waited, 2_900, 1), true);
+});
+
 Deno.test("a flood ends although the load stays close to the actor's rate", () => {
   const shedder = flooded();
   for (let nowMs = 3_000; nowMs <= 3_900; nowMs += 100) shedder.offered(nowMs);

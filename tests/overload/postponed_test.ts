@@ -5,6 +5,7 @@ import { fromHandlers, postpone } from "rookery";
 import { assign, createMachine, raise } from "xstate";
 import { isFullRun, someOf } from "../support/sim_scenario.ts";
 import {
+  addressOf,
   type Cluster,
   type Kind,
   kinds,
@@ -302,6 +303,91 @@ testKinds(
     assert.equal(cluster.effects.length, answered);
   },
   ["memory", "saved"],
+);
+
+testKinds(
+  "an actor with several types of work keeps their lines short together",
+  async (cluster, kind) => {
+    const { now, sleep } = cluster, waitsMs: number[] = [];
+    const each = ({ step }: any) => step("wait", () => sleep(100));
+    const [shop] = await cluster.run(
+      kind,
+      fromHandlers({ context: {}, work: { a: each, b: each, c: each } }),
+    );
+    await paced(cluster, 450, 40, async (n) => {
+      const sentMs = now();
+      await shop.ask({ type: "abc"[n % 3] }, { timeoutMs: 3_000 });
+      if (n >= 300) waitsMs.push(now() - sentMs);
+    });
+    assert(waitsMs.length >= 55, `${waitsMs.length} of 60 answers`);
+    assert(Math.max(...waitsMs) <= 750, `${Math.max(...waitsMs)} ms`);
+  },
+);
+
+testKinds(
+  "the time in which an ask waits for its actor to start counts",
+  async (cluster, kind) => {
+    const { front, sim, effects } = cluster;
+    await cluster.run("named", createMachine({}), ["other"]);
+    const shop = front.actor(...addressOf(kind, "hot"));
+    const outcomes = Promise.all(
+      Array.from(
+        { length: 100 },
+        (_, n) => outcomeOf(shop.ask(work(n), { timeoutMs: 8_000 })),
+      ),
+    );
+    await sim.advanceAsync(2_000);
+    await cluster.run(kind, cluster.shop(100));
+    const { answered, busy: _, ...others } = tally(await sim.settle(outcomes));
+    assert.deepEqual(others, {});
+    assert.equal(effects.length, answered);
+  },
+  ["named", "memory"],
+);
+
+testKinds(
+  "reads are never refused because of a flood of work",
+  async (cluster, kind) => {
+    const [shop] = await cluster.run(kind, cluster.shop(100));
+    const reads: Promise<string>[] = [], within = { timeoutMs: 3_000 };
+    const outcomes = await paced(cluster, 250, 40, (n) => {
+      reads.push(outcomeOf(shop.ask({ type: "look" }, within)));
+      return shop.ask(work(n), within);
+    });
+    assert(outcomes.includes("busy"));
+    assert.deepEqual(
+      tally(await cluster.sim.settle(Promise.all(reads.slice(150)))),
+      {
+        answered: 100,
+      },
+    );
+  },
+);
+
+testKinds(
+  "a flood in one region doesn't refuse a burst for another",
+  async (cluster, kind) => {
+    const region = (type: string) => ({
+      initial: "idle",
+      states: {
+        idle: { on: { [type]: "working" } },
+        working: { on: { [type]: postpone }, after: { 100: "idle" } },
+      },
+    });
+    const [desk] = await cluster.run(
+      kind,
+      createMachine({
+        type: "parallel",
+        states: { a: region("a"), b: region("b") },
+      }),
+    );
+    const ask = (type: string) => desk.ask({ type }, { timeoutMs: 3_000 });
+    const burst = cluster.sleep(7_000).then(() =>
+      Promise.all(Array.from({ length: 25 }, () => outcomeOf(ask("b"))))
+    );
+    assert((await paced(cluster, 250, 40, () => ask("a"))).includes("busy"));
+    assert.deepEqual(tally(await burst), { answered: 25 });
+  },
 );
 
 Deno.test("the busy of a nested ask doesn't reach the outer caller as busy", async () => {

@@ -75,6 +75,8 @@ export class LoadShedder {
   #nowMs = -Infinity;
   /** During a flood: the longest timeout that has proved too short. Otherwise 0. */
   #provenMs = 0;
+  /** The same for the line that this one follows, and until when that holds. */
+  #followed = { provenMs: 0, untilMs: -Infinity };
   /** When the line last had to refuse an ask. */
   #refusedAtMs = -Infinity;
   /** Asks that were made before this time may wait for long even in a flood; see `overflowed`. */
@@ -94,7 +96,18 @@ export class LoadShedder {
   /** Whether the line is kept short. Otherwise it may forget this object once it is empty. */
   isFlooded(nowMs: number): boolean {
     this.#advance(nowMs);
-    return this.#provenMs > 0;
+    return this.#floodMs > 0;
+  }
+
+  /**
+   * Takes part in the flood of a line whose events wait for the same thing. Otherwise that line would refuse the whole excess,
+   * and this one would stay long without ever having proof. A line passes on only a flood of its own.
+   */
+  follow(leader: LoadShedder, nowMs: number): void {
+    if (leader.#provenMs === 0) return;
+    const untilMs = nowMs + MEMORY_MS + leader.#turnMs;
+    this.#followed = { provenMs: leader.#provenMs, untilMs };
+    this.#shortFromMs = leader.#shortFromMs;
   }
 
   /** Notes the turn of an event that has waited since `sinceMs`. */
@@ -154,10 +167,18 @@ export class LoadShedder {
     this.#refusedAtMs = nowMs;
   }
 
-  /** Whether a new ask is refused, which would have `ahead` events before it. Call `offered` first. */
-  refuses(ahead: number, ask: Deadline | undefined, nowMs: number): boolean {
-    if (!this.#mayRefuse(ask, this.#provenMs)) return false;
-    if (this.#fits(ahead, ask, nowMs, 0)) return false;
+  /**
+   * Whether a new ask is refused, which would have `ahead` events before it. Call `offered` first. `beside` counts the events
+   * in other flooded lines of the same actor, which also keep it from being idle.
+   */
+  refuses(
+    ahead: number,
+    ask: Deadline | undefined,
+    nowMs: number,
+    beside: number = 0,
+  ): boolean {
+    if (!this.#mayRefuse(ask, this.#floodMs)) return false;
+    if (this.#fits(ahead, ask, nowMs, 0, beside)) return false;
     this.#refusedAtMs = nowMs;
     return true;
   }
@@ -211,6 +232,12 @@ export class LoadShedder {
     return this.#error = Object.assign(error, { isActorFull: true, stack });
   }
 
+  /** During a flood, whether its own or one that it follows: the longest timeout that has proved too short. */
+  get #floodMs(): number {
+    const { provenMs, untilMs } = this.#followed;
+    return Math.max(this.#provenMs, this.#nowMs < untilMs ? provenMs : 0);
+  }
+
   get #memoryMs(): number {
     const batchesMs = MEMORY_BATCHES * this.batchMs;
     return Math.max(MEMORY_MS, MEMORY_TURNS * this.#turnMs, batchesMs);
@@ -231,7 +258,7 @@ export class LoadShedder {
     nowMs: number,
   ): number {
     const isFresh = nowMs - this.#missedAtMs <= SHORT_MS + this.#turnMs;
-    let provenMs = Math.max(this.#provenMs, isFresh ? this.#missedMs : 0);
+    let provenMs = Math.max(this.#floodMs, isFresh ? this.#missedMs : 0);
     let ahead = this.#missedMs = 0;
     for (const item of line) {
       const ask = ahead++ > 0 ? deadlineOf(item) : undefined;
@@ -248,10 +275,16 @@ export class LoadShedder {
       ask.limitMs <= provenMs;
   }
 
-  #fits(ahead: number, ask: Deadline, nowMs: number, restMs: number): boolean {
+  #fits(
+    ahead: number,
+    ask: Deadline,
+    nowMs: number,
+    restMs: number,
+    beside = 0,
+  ): boolean {
     const waitMs = ahead * this.#turnMs, madeAtMs = ask.untilMs - ask.limitMs;
-    const staysShort = this.#provenMs > 0 && madeAtMs >= this.#shortFromMs &&
-      ahead > AHEAD_MIN && waitMs > AHEAD_MS_MIN;
+    const staysShort = this.#floodMs > 0 && madeAtMs >= this.#shortFromMs &&
+      ahead + beside > AHEAD_MIN && waitMs > AHEAD_MS_MIN;
     if (staysShort && nowMs + waitMs - madeAtMs > shortMsOf(ask)) return false;
     const neededMs = Math.max(waitMs, restMs) + this.#turnMs + MARGIN_MS;
     return neededMs <= ask.untilMs - nowMs;
@@ -271,6 +304,14 @@ export class LoadShedder {
 /** The message of a refusal. */
 export function overloadText(actor: string): string {
   return `${actor} is busy: it gets more asks than it can answer in time, and hasn't processed this one. Try again after a pause`;
+}
+
+let latestTime: AskTime | undefined;
+
+/** The time of a new ask. Most have the same, and share one object. */
+export function wholeTime(limitMs: number): AskTime {
+  if (latestTime?.limitMs !== limitMs) latestTime = { limitMs, waitedMs: 0 };
+  return latestTime;
 }
 
 /** The time of an ask that has waited for another `ms`. */
