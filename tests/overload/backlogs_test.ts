@@ -1,7 +1,7 @@
 // Overload of actors that compute, so that their asks wait in a connection, or in the queue between the actors of a node.
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
-import { fromHandlers } from "rookery";
+import { fromHandlers, postpone } from "rookery";
 import { assign, createMachine, fromPromise } from "xstate";
 import { someOf } from "../support/sim_scenario.ts";
 import {
@@ -320,6 +320,26 @@ Deno.test("a group's retries go to another member after busy, but not to the sam
   assert.deepEqual(await inTurn(1), new Set(["answered"]));
 });
 
+Deno.test("a group's ask doesn't end with busy once a lost member may have processed it", async () => {
+  const cluster = await startCluster(), { host, front, sim } = cluster;
+  const options = { groups: ["shops"], postponedMax: 1 };
+  const [full] = await cluster.run(
+    "named",
+    cluster.shop(10_000),
+    ["full"],
+    options,
+  );
+  for (const n of [1, 2]) full.send({ type: "work", n });
+  const leaver = host.spawn("leaver", cluster.shop(10_000), options);
+  await sim.advanceAsync(100);
+  // The full member rests after this refusal, so it gets the second attempt.
+  void outcomeOf(front.group("shops").ask({ type: "look" }));
+  await sim.advanceAsync(100);
+  const ask = front.group("shops").ask({ type: "work", n: 3 }, { retries: 1 });
+  void cluster.sleep(100).then(() => leaver.stop());
+  assert.equal(await sim.settle(outcomeOf(ask)), "exit");
+});
+
 /** Leaves 5,000 events for the actor `import` in the node's queue. Each reaches `checker` first. */
 async function withLocalBacklog() {
   const cluster = await startCluster({ isLocal: true }), { host } = cluster;
@@ -357,6 +377,33 @@ Deno.test("a local ask to a key stays behind the events for that key", async () 
   host.actor("shop", "hot").send(cpu(1));
   await sim.settle(host.actor("shop", "hot").ask(cpu(2)));
   assert.deepEqual(effects, [1, 2]);
+});
+
+Deno.test("no event passes the cancellation of an ask in a local backlog", async () => {
+  const { host, sim } = await startCluster({ isLocal: true });
+  let paid = 0;
+  const till = host.spawn(
+    "till",
+    createMachine({
+      initial: "closed",
+      states: {
+        closed: { on: { pay: postpone, open: "open" } },
+        open: { on: on("pay", () => paid++) },
+      },
+    }),
+  );
+  const abort = new AbortController(), { signal } = abort;
+  void outcomeOf(till.ask({ type: "pay" }, { signal }));
+  const noise = () =>
+    upTo(2_500).forEach(() => host.actor("busy").send({ type: "noise" }));
+  host.spawn("busy", createMachine({ on: on("start", noise) })).send({
+    type: "start",
+  });
+  abort.abort();
+  till.send({ type: "open" });
+  await sim.advanceAsync(100);
+  assert.equal(paid, 0);
+  assert.equal((await sim.settle<any>(till.snapshot())).value, "open");
 });
 
 Deno.test("senders work off a local backlog only once they have added 1,000 events to it", async () => {

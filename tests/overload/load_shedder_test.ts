@@ -16,6 +16,7 @@ const same = (deadline: Deadline | undefined) => deadline;
 
 /** A shedder whose line has taken four turns of 100 ms, the last at `nowMs`. */
 function moving(nowMs: number, shedder = new LoadShedder("shop")) {
+  for (const _ of [1, 2]) shedder.shed([], same, nowMs - 300);
   for (const ago of [300, 200, 100, 0]) {
     shedder.took(nowMs - ago, nowMs - ago - 100);
   }

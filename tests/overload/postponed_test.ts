@@ -390,6 +390,45 @@ testKinds(
   },
 );
 
+testKinds(
+  "a slow moment costs a pool of workers only the items of that moment",
+  async (cluster, kind) => {
+    const { now, sim } = cluster, outcomes: string[] = [];
+    let slowFromMs = Infinity, next = 0;
+    const stepMs = () =>
+      now() > slowFromMs && now() < slowFromMs + 6_000 ? 400 : 100;
+    const [shop] = await cluster.run(kind, cluster.shop(stepMs));
+    slowFromMs = now() + 3_000;
+    const worker = async () => {
+      while (next < 200) {
+        outcomes.push(
+          await outcomeOf(shop.ask(work(next++), { timeoutMs: 5_000 })),
+        );
+      }
+    };
+    await sim.settle(Promise.all(Array.from({ length: 20 }, worker)));
+    assert(tally(outcomes).answered! >= 160, JSON.stringify(tally(outcomes)));
+  },
+);
+
+Deno.test("timers run while a local caller retries at once after busy", async () => {
+  const cluster = await startCluster({ isLocal: true });
+  const [shop] = await cluster.run("named", cluster.shop(100));
+  const ask = () => shop.ask(work(0), { timeoutMs: 1_000 });
+  let attempts = 0;
+  const insist = async () => {
+    while (++attempts < 2_000 && await outcomeOf(ask()) === "busy");
+  };
+  const outcomes = await paced(
+    cluster,
+    200,
+    20,
+    (n) => n === 150 ? Promise.all([insist(), insist(), insist()]) : ask(),
+  );
+  assert.equal(outcomes[150], "answered");
+  assert(attempts > 3 && attempts < 500, `${attempts} attempts`);
+});
+
 Deno.test("the busy of a nested ask doesn't reach the outer caller as busy", async () => {
   const cluster = await startCluster(), { front, host, sim } = cluster;
   const [shop] = await cluster.run("memory", cluster.shop(100));

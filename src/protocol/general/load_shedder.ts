@@ -8,6 +8,9 @@
  * 2. If events then still come faster than they are served, the line is flooded. It stays short, and refuses the asks that
  *    would wait for long. This resembles CoDel, whose fixed target would refuse a burst of patient callers without the proof.
  *
+ * A flood begins only in a line that has grown. A pool of workers fills its line at once, and then replaces each ask that ends.
+ * It would answer each refusal with another ask, and so keep up a flood that a single slow moment has started.
+ *
  * A turn is the time that the line needs for one event.
  *
  * @module
@@ -81,6 +84,9 @@ export class LoadShedder {
   #refusedAtMs = -Infinity;
   /** Asks that were made before this time may wait for long even in a flood; see `overflowed`. */
   #shortFromMs = -Infinity;
+  /** The length of the line at its first two searches. It no longer counts after a flood. */
+  #firstLength = 0;
+  #searches = 0;
   /** Since when the excess has made the line overflow. */
   #fullSinceMs = Infinity;
   /** The longest timeout among the asks whose callers have given up since the latest search. */
@@ -185,7 +191,7 @@ export class LoadShedder {
 
   /**
    * Returns the asks that the line must refuse now. Call it before the turn of the first. With `isBatch`, their answers leave
-   * together, so each must outlast all others. `line` is read twice.
+   * together, so each must outlast all others. `line` is read several times.
    */
   shed<Item>(
     line: Iterable<Item>,
@@ -193,17 +199,23 @@ export class LoadShedder {
     nowMs: number,
     isBatch: boolean = false,
   ): readonly Item[] {
+    if (this.#searches++ < 2) {
+      this.#firstLength = Math.max(this.#firstLength, lengthOf(line));
+    }
     const isRecent = Math.abs(nowMs - this.#searchedAtMs) < SEARCH_MS;
     if (isRecent || this.#turnMs === Infinity) return none;
     this.#searchedAtMs = nowMs;
     this.#advance(nowMs);
     const provenMs = this.#proof(line, deadlineOf, nowMs);
     if (provenMs === 0) return none;
-    if (this.#provenMs === 0 && this.#hasExcess) {
+    const begins = this.#provenMs === 0 && this.#hasExcess &&
+      lengthOf(line) > this.#firstLength;
+    if (begins) {
       this.#shortFromMs = -Infinity;
       this.#refusedAtMs = nowMs;
+      this.#firstLength = 0;
     }
-    const isFlooded = this.#provenMs > 0 || this.#hasExcess;
+    const isFlooded = this.#provenMs > 0 || begins;
     if (isFlooded) this.#provenMs = provenMs;
     const refused: Item[] = [];
     let ahead = 0;
@@ -222,14 +234,15 @@ export class LoadShedder {
   /**
    * Counts a refusal, and returns its error. Call it once it is certain that the ask is no repeat.
    *
-   * Callers get a copy, with the field `isActorFull`. It has no stack, since a refusal must cost far less than a step.
+   * Callers get a copy, with its fields. It has no stack, since a refusal must cost far less than a step.
    */
   refusal(): RangeError {
     this.#listener?.refused(this.#actor);
     if (this.#error) return this.#error;
     const error = new RangeError(overloadText(this.#actor));
     const stack = String(error);
-    return this.#error = Object.assign(error, { isActorFull: true, stack });
+    const fields = { isActorFull: true, isShed: true, stack };
+    return this.#error = Object.assign(error, fields);
   }
 
   /** During a flood, whether its own or one that it follows: the longest timeout that has proved too short. */
@@ -328,6 +341,12 @@ export function deadlineAt(
   if (!time) return undefined;
   const { limitMs, waitedMs } = time;
   return { limitMs, untilMs: atMs + limitMs - waitedMs };
+}
+
+function lengthOf(line: Iterable<unknown>): number {
+  let length = 0;
+  for (const _ of line) length++;
+  return length;
 }
 
 function shortMsOf({ limitMs }: Deadline): number {

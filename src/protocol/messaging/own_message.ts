@@ -20,8 +20,10 @@ export class OwnMessage implements LocalMessage {
     this.#isMarked = isMarked;
   }
 
+  /** A cancellation is for the actor that has its request. */
   get actor(): string | undefined {
-    return this.#peer.actorOf(this.#message);
+    const peer = this.#peer, message = this.#message;
+    return peer.actorOf(message) ?? peer.holderOf(message[1] as number);
   }
 
   get isCall(): boolean {
