@@ -108,7 +108,7 @@ export class DurableCluster {
     for (
       let ms = 0;
       ms < forMs;
-      ms -= Math.log(this.chance()) * 1e3 / perSecond
+      ms += -Math.log(this.chance()) * 1e3 / perSecond
     ) {
       const n = calls.length, atMs = ms;
       calls.push(

@@ -1,8 +1,10 @@
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
-import { fromHandlers, reply } from "rookery";
+import { fromHandlers, postpone, reply } from "rookery";
 import { effectId, fromSteps } from "rookery/durable";
-import { createMachine, emit, fromPromise } from "xstate";
+import { assign, createMachine, emit, fromPromise } from "xstate";
+import { Actor } from "../../src/durable/actor/actor.ts";
+import { OpenBatch } from "../../src/durable/actor/open_batch.ts";
 import {
   rememberInLane,
   repeatedInLane,
@@ -10,6 +12,7 @@ import {
 import { overloaded } from "../../src/durable/format/message.ts";
 import { newBookkeeping } from "../../src/durable/format/record.ts";
 import { isWorkId } from "../../src/protocol/messaging/work_ids.ts";
+import { Rig } from "../durable/activation_rig.ts";
 import { someOf } from "../support/sim_scenario.ts";
 import { outcomeOf, tally } from "./cluster.ts";
 import { type Call, DurableCluster } from "./durable_cluster.ts";
@@ -237,6 +240,79 @@ Deno.test("a page's refusal stays busy however long later replies are, and only 
   assert.equal(repeatedInLane(bookkeeping, byHand), undefined);
 });
 
+Deno.test("a refusal is stored if its message may arrive again", () => {
+  const stored = (isRepeated: boolean, count: number) => {
+    const actor = new Actor("m/1", new Rig().host, () => true);
+    const turnOf = (ns: number[], more: object) => {
+      const messages = ns.map((n) => ({
+        n,
+        event: { type: "add" },
+        isRequest: true,
+      }));
+      const batch = new OpenBatch({
+        to: "m/1",
+        from: "caller",
+        messages,
+        isRepeated,
+      }, {} as never);
+      const items = messages.map((message, at) => (
+        {
+          type: "message",
+          message,
+          batch,
+          at,
+          atMs: 0,
+          ...at === 0 && more,
+        } as const
+      ));
+      const turn = actor.step({ items, isDue: false, unseen: undefined })!;
+      if (turn.append) actor.accepted(turn.append, undefined);
+      actor.restore();
+      return turn.answers[0]!.outcome;
+    };
+    actor.restore();
+    turnOf([1], {});
+    assert.deepEqual(
+      turnOf([2, 3].slice(0, count), { isShed: true }),
+      overloaded,
+    );
+    return turnOf([2], {});
+  };
+  assert.deepEqual(stored(true, 1), overloaded);
+  assert.deepEqual(stored(false, 2), overloaded);
+  // The only delivery of a message needs no commit for its refusal.
+  assert.deepEqual(stored(false, 1), { type: "reply", value: "2" });
+});
+
+Deno.test("steps that are undone don't end the flood of a postponed event", async () => {
+  const cluster = new DurableCluster(), { node } = await cluster.startHost();
+  const fail = assign(() => assert.fail("refused"));
+  node.host(
+    "shop",
+    createMachine({
+      initial: "idle",
+      on: {
+        order: postpone,
+        fail: { actions: fail },
+        look: { actions: () => {} },
+      },
+      states: {
+        idle: { on: { order: "busy" } },
+        busy: { after: { 100: "idle" } },
+      },
+    } as any),
+  );
+  const hot = await cluster.reach(node);
+  const calls = await cluster.rush(
+    40,
+    8_000,
+    (n) => hot.ask({ type: n % 4 ? "order" : "fail" }, brief),
+  );
+  const orders = calls.filter(({ n }) => n % 4);
+  assert.deepEqual(outcomesFrom(orders, 5_000), new Set(["answered", "busy"]));
+  assert(longestMs(answeredFrom(orders, 5_000)) < 700);
+});
+
 const obstacles = {
   "1,024 calls wait": (_: DurableCluster, lot: any) => {
     for (let n = 0; n < 1_024; n++) void lot.ask({ type: "bid" });
@@ -252,7 +328,7 @@ for (const [name, obstruct] of Object.entries(obstacles)) {
     const { node, compute } = await cluster.startHost();
     const on = {
       bid: { actions: () => {} },
-      slow: { actions: reply(() => compute(50)) },
+      slow: { actions: reply((_: any): any => compute(50)) },
       close: { actions: emit({ type: "closed" }) },
     };
     node.host("lot", createMachine({ on } as any));

@@ -168,7 +168,7 @@ Deno.test("a batch is answered in parts through a node that doesn't hold its act
         // Work keeps the actor with its first host.
         invoke: { src: fromCallback(() => {}) },
         on: {
-          look: { actions: reply(() => 0) },
+          look: { actions: () => {} },
           cpu: {
             actions: reply(({ event }: any) => (steps++, compute(20), event.n)),
           },

@@ -10,7 +10,13 @@ import process from "node:process";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import pg from "pg";
-import { type ActorError, fromHandlers, type Node, startNode } from "rookery";
+import {
+  type ActorError,
+  type ByKey,
+  fromHandlers,
+  type Node,
+  startNode,
+} from "rookery";
 import { PostgresStore } from "rookery/durable";
 
 export interface Rush {
@@ -61,7 +67,7 @@ const shop = fromHandlers({
 const [role, epmdPort, url] = process.argv.slice(2);
 const store = role === "host" &&
   new PostgresStore(new pg.Pool({ connectionString: url }));
-const node: Node<{ shop: typeof shop }> = await startNode(
+const node: Node<{ shop: ByKey<typeof shop> }> = await startNode(
   {
     name: `${role}@127.0.0.1`,
     topologies: {},
@@ -109,7 +115,7 @@ async function measure(rush: Rush): Promise<Figures> {
     for (
       ;
       nextMs <= passedMs();
-      nextMs -= Math.log(1 - Math.random()) * 1_000 / (factor * capacity)
+      nextMs += -Math.log(1 - Math.random()) * 1_000 / (factor * capacity)
     ) {
       follow(buy({ timeoutMs }).then(answered, failed));
     }
