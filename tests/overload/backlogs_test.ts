@@ -361,22 +361,32 @@ async function withLocalBacklog() {
   return { ...cluster, counts };
 }
 
-Deno.test("calls to an idle actor or key neither work off a local backlog nor wait for it", async () => {
+Deno.test("calls to an idle actor or key wait behind a local backlog, and don't work it off", async () => {
   const { host, sim, counts } = await withLocalBacklog();
-  for (const actor of [host.actor("prices"), host.actor("shop", "hot")]) {
-    await Promise.all(upTo(30).map(() => actor.ask({ type: "look" })));
-    await actor.snapshot();
-  }
+  const calls = [host.actor("prices"), host.actor("shop", "hot")].flatMap((
+    actor,
+  ) =>
+    upTo(30).map(() => actor.ask({ type: "look" }).then(() => counts.booked))
+  );
   assert.equal(counts.booked, 1_000);
-  await sim.advanceAsync(100);
-  assert.equal(counts.booked, 5_000);
+  assert.deepEqual(
+    new Set(await sim.settle(Promise.all(calls))),
+    new Set([5_000]),
+  );
 });
 
-Deno.test("a local ask to a key stays behind the events for that key", async () => {
-  const { host, sim, effects } = await withLocalBacklog();
-  host.actor("shop", "hot").send(cpu(1));
-  await sim.settle(host.actor("shop", "hot").ask(cpu(2)));
-  assert.deepEqual(effects, [1, 2]);
+Deno.test("beside an endless exchange, a call is answered at once, and pays for few of its events", async () => {
+  const cluster = await startCluster({ isLocal: true }), { host } = cluster;
+  let pings = 0;
+  const ping = () =>
+    ++pings < 5_000 && host.actor("echo").send({ type: "ping" });
+  const [prices] = await cluster.run("named", cluster.shop(0));
+  host.spawn("echo", createMachine({ on: on("ping", ping) })).send({
+    type: "ping",
+  });
+  const before = pings;
+  for (const _ of upTo(30)) await prices.ask({ type: "look" });
+  assert.equal(pings - before, 30);
 });
 
 Deno.test("no event passes the cancellation of an ask in a local backlog", async () => {

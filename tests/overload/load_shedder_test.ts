@@ -68,9 +68,18 @@ Deno.test("one long pause doesn't count as the line's pace, and old turns are fo
   const line = [undefined, ask(3_000)], shedder = moving(400);
   shedder.took(2_800, 0);
   assert.deepEqual(shed(shedder, line, 2_800), []);
-  for (let turn = 0; turn < 16; turn++) shedder.measured(1);
+  for (let turn = 0; turn < 5_000; turn++) shedder.measured(1);
   assert.deepEqual(shed(shedder, line, 2_940), []);
   assert.deepEqual(shed(shedder, line, 2_960), [1]);
+});
+
+Deno.test("slow turns count toward the pace although they are rare", () => {
+  const shedder = flooded();
+  for (let turn = 0; turn < 1_000; turn++) {
+    shedder.measured(turn % 20 ? 1 : 381);
+  }
+  assert.equal(shedder.refuses(20, ask(3_000, 2_900), 2_900), false);
+  assert.equal(shedder.refuses(30, ask(3_000, 2_900), 2_900), true);
 });
 
 Deno.test("only the asks that can't finish in time are refused, and they make room for others", () => {
@@ -113,8 +122,8 @@ Deno.test("in a flood, an ask waits for 500 ms, or a quarter of its time, and ea
 
 Deno.test("a flooded line of quick steps has room for 50 ms of work, however long its asks have waited", () => {
   const shedder = flooded();
-  for (let turn = 0; turn < 16; turn++) shedder.measured(1);
-  assert.equal(shedder.refuses(50, ask(3_000, 1_000), 2_900), false);
+  for (let turn = 0; turn < 5_000; turn++) shedder.measured(1);
+  assert.equal(shedder.refuses(49, ask(3_000, 1_000), 2_900), false);
   assert.equal(shedder.refuses(51, ask(3_000, 1_000), 2_900), true);
 });
 

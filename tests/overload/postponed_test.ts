@@ -429,6 +429,40 @@ Deno.test("timers run while a local caller retries at once after busy", async ()
   assert(attempts > 3 && attempts < 500, `${attempts} attempts`);
 });
 
+for (const slowMs of [0, 1_500]) {
+  Deno.test(`a saved actor never processes a refused ask after a crash, with ${slowMs} ms before its first turn`, async () => {
+    const cluster = await startCluster(), { sim, effects } = cluster;
+    const logic = cluster.shop((n) => n === 0 ? 100 + slowMs : 100);
+    const hostAt = async (address: string) =>
+      (await cluster.startHost(address)).host("shop", logic, {
+        store: { everyMs: 1_000 },
+      });
+    await hostAt("10.0.0.3");
+    await sim.advanceAsync(3_000);
+    const shop = cluster.front.actor("shop", "hot");
+    const order = (n: number) =>
+      outcomeOf(shop.ask(work(n), { timeoutMs: 3_500, id: `order ${n}` }));
+    await sim.settle(order(-1));
+    await sim.advanceAsync(400);
+    const outcomes = Promise.all(
+      Array.from({ length: 60 }, (_, n) => order(n)),
+    );
+    await sim.advanceAsync(3_480);
+    sim.network.host("10.0.0.3").kill();
+    await hostAt("10.0.0.4");
+    await sim.advanceAsync(30_000);
+    await sim.settle(shop.snapshot());
+    await sim.advanceAsync(5_000);
+    const all = await outcomes;
+    assert.deepEqual(effects.filter((n) => all[n] === "busy"), []);
+    // A save that was made before the line moved has the asks for good.
+    assert.equal(all[59] === "busy", slowMs === 0);
+    const { length } = effects;
+    assert.equal(await sim.settle(order(59)), "answered");
+    assert.deepEqual(effects.slice(length), slowMs === 0 ? [59] : []);
+  });
+}
+
 Deno.test("the busy of a nested ask doesn't reach the outer caller as busy", async () => {
   const cluster = await startCluster(), { front, host, sim } = cluster;
   const [shop] = await cluster.run("memory", cluster.shop(100));

@@ -25,8 +25,11 @@ const SHORT_MS = 500, SHORT_SHARE = 0.25;
 /** A flooded line has room for so many events, or for the work of so many ms. With less, its actor would often be idle. */
 const AHEAD_MIN = 2, AHEAD_MS_MIN = 50;
 
-/** The usual turn is the mean of the latest ones without their longest. */
+/** The usual turn is at least the mean of the latest ones without their longest. */
 const TURNS_MIN = 4, TURNS_MAX = 16;
+
+/** That mean misses slow turns that are rare. A second one therefore covers about so many ms, or at most so many turns. */
+const MEAN_MS = 5_000, MEAN_TURNS = 500;
 
 /** How long a line remembers an excess: in ms, or in turns or batches if those take longer. */
 const MEMORY_MS = 1_000, MEMORY_TURNS = 10, MEMORY_BATCHES = 4;
@@ -68,6 +71,10 @@ export class LoadShedder {
   readonly #actor: string;
   readonly #listener: OverloadListener | undefined;
   readonly #turns: number[] = [];
+  /** For the second mean: the turns' sum, number and longest, in which older turns count less. */
+  #sumMs = 0;
+  #count = 0;
+  #longestMs = 0;
   /** The usual turn. Infinity while that is unknown. */
   #turnMs = Infinity;
   #tookAtMs = -Infinity;
@@ -127,13 +134,14 @@ export class LoadShedder {
     const turns = this.#turns;
     this.#tookAtMs = this.#nowMs;
     if (turns.push(Math.max(0, turnMs)) > TURNS_MAX) turns.shift();
+    const meanMs = this.#meanWith(turns.at(-1)!);
     if (turns.length < TURNS_MIN) return;
     let sumMs = 0, longestMs = 0;
     for (const ms of turns) {
       sumMs += ms;
       longestMs = Math.max(longestMs, ms);
     }
-    this.#turnMs = (sumMs - longestMs) / (turns.length - 1);
+    this.#turnMs = Math.max(meanMs, (sumMs - longestMs) / (turns.length - 1));
     if (this.#nowMs - this.#refusedAtMs < this.#memoryMs) {
       this.#listener?.served(this.#actor);
     }
@@ -258,6 +266,15 @@ export class LoadShedder {
 
   get #hasExcess(): boolean {
     return this.#excessMs >= this.#memoryMs / 2;
+  }
+
+  /** Adds a turn to the second mean. It counts no more than the longest before it, so a single pause changes nothing. */
+  #meanWith(turnMs: number): number {
+    const kept = Math.exp(-Math.max(turnMs / MEAN_MS, 1 / MEAN_TURNS));
+    this.#sumMs = kept * this.#sumMs + Math.min(turnMs, this.#longestMs);
+    this.#count = kept * this.#count + 1;
+    this.#longestMs = Math.max(turnMs, Math.sqrt(kept) * this.#longestMs);
+    return this.#sumMs / this.#count;
   }
 
   #isMoving(nowMs: number): boolean {

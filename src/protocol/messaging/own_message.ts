@@ -6,7 +6,6 @@
 import type { AskTime } from "../general/load_shedder.ts";
 import type { Delay } from "../general/shared_line.ts";
 import type { LocalMessage } from "./messaging_host.ts";
-import { Subject } from "./outcome.ts";
 import type { Peer } from "./peer.ts";
 
 export class OwnMessage implements LocalMessage {
@@ -20,15 +19,8 @@ export class OwnMessage implements LocalMessage {
     this.#isMarked = isMarked;
   }
 
-  /** A cancellation is for the actor that has its request. */
   get actor(): string | undefined {
-    const peer = this.#peer, message = this.#message;
-    return peer.actorOf(message) ?? peer.holderOf(message[1] as number);
-  }
-
-  get isCall(): boolean {
-    const message = this.#message;
-    return message[0] === Subject.SNAPSHOT || this.#peer.isAsk(message);
+    return this.#peer.actorOf(this.#message);
   }
 
   get time(): AskTime | undefined {

@@ -39,6 +39,7 @@ interface Waiting {
   readonly sinceMs: number;
   readonly deadline?: Deadline | undefined;
   readonly redirected?: object;
+  readonly isPinned?: boolean;
 }
 
 /** The events that wait at the actor's own machine, by type. */
@@ -124,8 +125,10 @@ export class Shedders {
       if (follows && isReady(first!)) this.add(other).follow(shedder, nowMs);
     }
     // A caller that has got `timeout` relies on its id. An event that has led its machine to a target has had an effect.
-    const deadlineOf = ({ deadline, redirected }: Each): Deadline | undefined =>
-      deadline && deadline.untilMs > nowMs && !redirected
+    const deadlineOf = (
+      { deadline, redirected, isPinned }: Each,
+    ): Deadline | undefined =>
+      deadline && deadline.untilMs > nowMs && !redirected && !isPinned
         ? deadline
         : undefined;
     return shedder.shed(lines.get(type)!, deadlineOf, nowMs);

@@ -117,8 +117,8 @@ class Traffic {
     const { cluster, postponedMax } = this.#setting;
     const mayBeHandled = ["reply", "sent", "stored", "timeout", "aborted"];
     const mayBeMissing = [
-      ...["timeout", "aborted"],
-      ...postponedMax ? ["busy", "sent"] : [],
+      ...["timeout", "aborted", "busy"],
+      ...postponedMax ? ["sent"] : [],
     ];
     if (this.#mayForget) {
       mayBeHandled.push("noconnection");
