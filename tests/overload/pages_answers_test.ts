@@ -83,3 +83,18 @@ for (const isRefused of [false, true]) {
     ]);
   });
 }
+
+Deno.test("the pause of an aborted ask doesn't shorten that of the next", async () => {
+  using server = new PlayedServer(batches, { random: { next: () => 0 } });
+  await server.meet("");
+  const stop = new AbortController();
+  ask(server, { signal: stop.signal });
+  (await server.one()).write([0, { failure: busy }]);
+  await server.next(200);
+  stop.abort();
+  await server.next();
+  ask(server);
+  (await server.one()).write([0, { failure: busy }]);
+  assert.deepEqual(await server.next(390), []);
+  await server.one(20);
+});

@@ -173,6 +173,8 @@ testPages(
   },
 );
 
+const replySold = (reply as any)(() => "sold");
+
 /** Sells one item in 100 ms. */
 const slowShop = createMachine({
   context: { sold: "", notes: "" },
@@ -186,7 +188,7 @@ const slowShop = createMachine({
             assign({
               sold: ({ context, event }) => `${context.sold}${event.item} `,
             }),
-            reply(() => "sold") as any,
+            replySold,
           ],
         },
       },
@@ -263,18 +265,22 @@ async function slowDurableShop(cluster: Cluster) {
   const sell = {
     actions: [
       assign({ sold: ({ context, event }: any) => [...context.sold, event.n] }),
-      reply(() => "sold"),
+      replySold,
     ],
   };
   cluster.host(
     node,
     createMachine(
-      { context: { sold: [] }, on: { tea: sell, cake: sell } } as any,
+      {
+        context: { sold: [] },
+        on: { tea: sell, cake: sell, wait: postpone },
+      } as any,
     ),
+    { postponedMax: 1 },
   );
   const replies = { tea: String, cake: String };
   const exposed = {
-    events: ["tea", "cake"],
+    events: ["tea", "cake", "wait"],
     authorize: () => true,
     view: { snapshot: () => ({}), replies },
   };
@@ -383,4 +389,18 @@ Deno.test("a retry after busy doesn't run as another user, whose cookie has arri
     assert.equal(await cluster.settle(asked), "busy");
     assert.equal((await cluster.contextOf(own)).sold, "0");
   }
+});
+
+Deno.test("in a batch, the next event follows one that a durable actor has refused as busy", async () => {
+  await using cluster = new Cluster("durable");
+  const { post, own } = await slowDurableShop(cluster), { ASK } = EntryFlag;
+  await cluster.settle(
+    Promise.all([own.send({ type: "wait" }), own.snapshot()]),
+  );
+  const answers = await post([
+    [1, 0, 0, ASK, { type: "wait" }],
+    [2, 1, 1, ASK, { type: "cake", n: 2 }],
+  ]);
+  assert.deepEqual(answers, { 0: "busy" });
+  assert.deepEqual((await cluster.contextOf(own)).sold, [-1, 2]);
 });

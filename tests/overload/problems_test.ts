@@ -208,3 +208,17 @@ Deno.test("a single refusal is reported, and then forgotten", () => {
   overloads.flush();
   assert.deepEqual(subjects, [{ part: "node", name: "a@host" }]);
 });
+
+Deno.test("each refusal is counted once, also across a pause, and answers alone raise nothing", () => {
+  let nowMs = 0;
+  const counts: unknown[] = [];
+  const overloads = new Overloads(() => nowMs, (it) => counts.push(it.count));
+  overloads.refused("shop/1");
+  overloads.refused("shop/1");
+  nowMs = 6_000;
+  overloads.refused("shop/1");
+  for (nowMs = 7_000; nowMs < 10_000; nowMs += 1_000) {
+    overloads.served("shop/1");
+  }
+  assert.deepEqual(counts, [2, 1]);
+});
