@@ -11,7 +11,6 @@ import {
 } from "../../src/durable/format/lanes.ts";
 import { overloaded } from "../../src/durable/format/message.ts";
 import { newBookkeeping } from "../../src/durable/format/record.ts";
-import { isWorkId } from "../../src/protocol/messaging/work_ids.ts";
 import { Rig } from "../durable/activation_rig.ts";
 import { someOf } from "../support/sim_scenario.ts";
 import { outcomeOf, tally } from "./cluster.ts";
@@ -150,29 +149,27 @@ Deno.test("the busy of a nested ask doesn't reach the outer caller as busy", asy
   for (const last of outcomes.slice(-2)) assert.match(last, /is busy/);
 });
 
+type Ask = (id?: string) => Promise<unknown>;
+
 /** Logic that asks once, and whether that ask is exempt in a durable actor. */
-const callers: Record<
-  string,
-  [(ask: (id: string) => Promise<unknown>) => any, boolean]
-> = {
+const callers: Record<string, [(ask: Ask) => any, boolean]> = {
   "its effectId": [
     (ask) => fromPromise(({ self }) => ask(effectId(self))),
     true,
   ],
-  "an id that contains its effectId": [
-    (ask) => fromPromise(({ self }) => ask(`a${effectId(self)} tea`)),
+  "a step's id": [
+    (ask) => fromSteps(({ step }) => step("ask", ({ id }) => ask(id))),
     true,
   ],
-  "an id that contains a step's id": [
+  "an id of its own, in a later step": [
     (ask) =>
-      fromSteps(({ step }) => step("ask", ({ id }) => ask(`cafe${id}-1`))),
+      fromSteps(async ({ step }) => {
+        await step("first", () => 1);
+        await step("ask", () => ask(crypto.randomUUID()));
+      }),
     true,
   ],
-  "an id of its own": [
-    (ask) =>
-      fromSteps(({ step }) => step("ask", () => ask(crypto.randomUUID()))),
-    false,
-  ],
+  "no id": [(ask) => fromPromise(() => ask()), false],
 };
 
 const stores = { durable: {}, saved: { store: { everyMs: 1_000 } } };
@@ -183,17 +180,16 @@ for (
     [["cpu", {}], ["work", {}], ["work", { store: false }]] as const,
   )
 ) {
-  Deno.test(`only durable work with its own key is never refused: ${type} ${JSON.stringify(shopOptions)}`, async () => {
+  Deno.test(`only durable work with an id is never refused: ${type} ${JSON.stringify(shopOptions)}`, async () => {
     const cluster = new DurableCluster();
     const { hot } = await cluster.startShop(50, shopOptions);
     const { node } = await cluster.startHost();
-    const outcomes: Record<string, string[]> = {}, ids: string[] = [];
+    const outcomes: Record<string, string[]> = {};
     const expected: Record<string, boolean> = {}, types: string[] = [];
     for (const [kind, options] of Object.entries(stores)) {
       for (const [name, [logicOf, isExempt]] of Object.entries(callers)) {
         const label = `${kind}: ${name}`, own: string[] = outcomes[label] = [];
         const src = logicOf(async (id) => {
-          ids.push(id);
           const shop = node.actor("shop", "hot");
           own.push(
             await outcomeOf(shop.ask({ type, n: -1 }, { ...brief, id })),
@@ -222,7 +218,6 @@ for (
       return [label, all.every((it) => it === "answered")];
     });
     assert.deepEqual(Object.fromEntries(spared), expected);
-    assert.deepEqual(ids.filter(isWorkId), [], "a key outlasts its work");
   });
 }
 

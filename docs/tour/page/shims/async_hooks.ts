@@ -12,3 +12,11 @@ export class AsyncResource {
     return call.apply(self, given);
   }
 }
+
+export class AsyncLocalStorage {
+  run<Result>(_store: unknown, call: () => Result): Result {
+    return call();
+  }
+
+  getStore(): undefined {}
+}
