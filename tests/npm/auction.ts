@@ -35,10 +35,11 @@ require("node:http").createServer(async (request, response) => {
   response.end();
 }).listen(4000, "127.0.0.1", () => console.log("listening"))`;
 
-/** `installed` resolves to a folder in which the tarball is installed. */
+/** `installed` resolves to a folder in which the tarball is installed. `deploys` adds the long test of a deployment. */
 export function testAuction(
   installed: () => Promise<string>,
   newFolder: () => Promise<string>,
+  deploys: boolean,
 ): void {
   let creating: Promise<Project> | undefined;
   const create = async (): Promise<Project> =>
@@ -50,7 +51,7 @@ export function testAuction(
   ): void =>
     Deno.test({
       name: `auction: ${name}`,
-      ignore: needs("git", "npm", "node26", ...programs),
+      ignore: needs("git", "npm", "bun", "node26", ...programs),
     }, async () => await body(await (creating ??= create())));
 
   test("its tests and its type check pass", [], async (project) => {
@@ -61,6 +62,7 @@ export function testAuction(
     "ip",
     "chromium",
   ], develop);
+  if (!deploys) return;
   test(
     "two nodes close each lot and charge each winner once, through a rolling restart and a database outage",
     ["ip", "chromium", "curl", "postgres"],

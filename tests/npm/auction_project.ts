@@ -10,6 +10,7 @@ import type { Browser, Page } from "playwright-core";
 import { eventually } from "../support/eventually.ts";
 import { whereIs } from "../support/needs.ts";
 import { patienceMs } from "../support/netns_process.ts";
+import { installer } from "./installer.ts";
 
 export interface Project {
   readonly cwd: string;
@@ -39,7 +40,7 @@ export async function createProject(
     "npm test",
   ]);
   const project = { cwd: `${folder}/shop`, env };
-  await run(project, "npm", "install", "--no-audit", "--prefer-offline");
+  await run(project, ...installer);
   await run(project, "npm", "run", "build");
   return project;
 }

@@ -10,7 +10,7 @@ import { fileURLToPath } from "node:url";
 import { root } from "../architecture/source.ts";
 import { bundle } from "../runtimes/bundle.ts";
 import { needs, whereIs } from "../support/needs.ts";
-import { inFullRun, isFullRun } from "../support/sim_scenario.ts";
+import { inFullRun, isFullRun, someOf } from "../support/sim_scenario.ts";
 
 interface Runner {
   readonly command: readonly [program: string, ...args: string[]];
@@ -62,12 +62,12 @@ export function testExplore(installed: () => Promise<string>): void {
   Deno.test("explore works from the package", { ignore }, async (test) => {
     const cwd = await Deno.makeTempDir({ dir: await installed() });
     await Deno.copyFile(new URL(program, root), `${cwd}/program.mts`);
-    for (const [name, runner] of Object.entries(runners)) {
+    for (const [name, runner] of someOf("explore", Object.entries(runners))) {
       await test.step(name, () => run(runner, cwd, "./program.mts"));
     }
   });
 
-  // The gate has the same runners with the package, and tests/explore runs the sources on Deno.
+  // The gate has one of the runners with the package, and tests/explore runs the sources on Deno.
   Deno.test({
     ...inFullRun("explore works from the sources"),
     ignore: !isFullRun || ignore,

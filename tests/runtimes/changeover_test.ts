@@ -12,7 +12,7 @@ import {
   type SegmentHost,
 } from "../support/netns.ts";
 import { PostgresServer } from "../support/postgres.ts";
-import { someOf } from "../support/sim_scenario.ts";
+import { inFullRun, isFullRun } from "../support/sim_scenario.ts";
 import type { Line, Options } from "./changeover_program.ts";
 import { nodeAsDeno } from "./on_node/install.ts";
 
@@ -20,11 +20,13 @@ const program = fileURLToPath(
   new URL("changeover_program.ts", import.meta.url),
 );
 
-for (const kind of someOf("changeover", ["SQLite", "PostgreSQL"])) {
+for (const kind of ["SQLite", "PostgreSQL"]) {
   Deno.test({
-    name:
+    // In the gate, cluster_test.ts mixes the runtimes, and replaces a node.
+    ...inFullRun(
       `a cluster on ${kind} changes from Deno to Node without a failed call or a lost event`,
-    ignore: needs("ip", "node26", "postgres"),
+    ),
+    ignore: !isFullRun || needs("ip", "node26", "postgres"),
   }, async () => {
     await using stack = new AsyncDisposableStack();
     const folder = await Deno.makeTempDir();

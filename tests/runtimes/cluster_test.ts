@@ -12,6 +12,7 @@ import { certificates } from "../support/beam/tls.ts";
 import { eventually } from "../support/eventually.ts";
 import { needs, whereIs } from "../support/needs.ts";
 import { type Segment, segment } from "../support/netns.ts";
+import { someOf } from "../support/sim_scenario.ts";
 import { bundle } from "./bundle.ts";
 
 const ignore = needs("ip", "openssl", "node26", "bun");
@@ -24,7 +25,7 @@ Deno.test({
   await using lan = await segment(3);
   await using cluster = await Cluster.start(lan, ["deno", "node26", "bun"]);
   await cluster.isComplete();
-  for (const killed of cluster.names) {
+  for (const killed of someOf("killed", cluster.names)) {
     const names = cluster.names.filter((name) => name !== killed);
     const others = names.map((name) => cluster.member(name));
     await Promise.all(others.map((other) => askSquares(other, 30)));

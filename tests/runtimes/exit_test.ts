@@ -8,6 +8,7 @@ import { fileURLToPath } from "node:url";
 import { freePort } from "../support/free_port.ts";
 import { needs, whereIs } from "../support/needs.ts";
 import { RunningProcess } from "../support/netns_process.ts";
+import { someOf } from "../support/sim_scenario.ts";
 import { bundle } from "./bundle.ts";
 
 const program = "exit_node";
@@ -34,6 +35,9 @@ const denoScripts = [
   "100000 survives ask 10",
 ];
 
+/** The gate runs the first script, `tooLarge`, and a third of the others. */
+const thirds = someOf("exits", [0, 1, 2]);
+
 Deno.test({
   name: "events that are sent just before an exit arrive, or the script warns",
   ignore: needs("node26", "bun"),
@@ -51,10 +55,13 @@ Deno.test({
       [...commandOf("deno"), epmdPort, transport, transport],
     );
     await host.waitFor(/^ready$/);
-    for (const runtime of ["deno", "node26", "bun"]) {
+    for (const runtime of ["deno", ...someOf("exiting", ["node26", "bun"])]) {
       await t.step(`${runtime}, ${transport}`, async () => {
         const all = runtime === "deno" ? scripts.concat(denoScripts) : scripts;
         for (const [at, script] of all.entries()) {
+          if (at > 0 && script !== tooLarge && !thirds.includes(at % 3)) {
+            continue;
+          }
           if (runtime === "bun" && script.endsWith("throw")) continue;
           // Plain text is written at once, however the script ends.
           if (transport === "plain" && at > 0 && script !== tooLarge) continue;

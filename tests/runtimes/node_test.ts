@@ -1,6 +1,6 @@
 /**
  * Runs a sample of tests on Node 26, as the runner's `--node` does with all that a release runs there. The gate runs
- * a third of the sample, which depends on the version.
+ * a sixth of the sample, which depends on the version.
  *
  * @module
  */
@@ -12,9 +12,9 @@ import { someOf } from "../support/sim_scenario.ts";
 
 const isStrict = Deno.env.get("ROOKERY_REQUIRE") === "all";
 
-const thirds = someOf("node sample", [0, 1, 2]);
+const sixths = someOf("node sample", [0, 1, 2, 3, 4, 5]);
 
-for (const path of nodeSample.filter((_, at) => thirds.includes(at % 3))) {
+for (const path of nodeSample.filter((_, at) => sixths.includes(at % 6))) {
   Deno.test(`${path} passes on Node`, { ignore: needs("node26") }, async () => {
     const { passed, failed, output } = await runJob(
       { name: path, tier: "rest", paths: [path], isOnNode: true },

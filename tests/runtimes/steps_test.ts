@@ -7,24 +7,25 @@ import assert from "node:assert/strict";
 import { PostgresStore } from "rookery/durable";
 import { needs, whereIs } from "../support/needs.ts";
 import { PostgresServer } from "../support/postgres.ts";
+import { someOf } from "../support/sim_scenario.ts";
 import { bundle } from "./bundle.ts";
 
 const program = "tests/runtimes/steps_program";
 
 Deno.test({
   name:
-    "a function continues after a kill, fails for good, and unwinds after a deletion, on Deno, Node and Bun",
+    "a function continues after a kill, fails for good, and unwinds after a deletion, on Deno, Node or Bun",
   ignore: needs("postgres", "node26", "bun"),
 }, async () => {
   await using server = await PostgresServer.start();
   await using bundles = await bundle([`${program}.ts`]);
   const bundled = `${bundles.folder}/${program}.js`;
   for (
-    const [runtime, ...args] of [
+    const [runtime, ...args] of someOf("steps", [
       [Deno.execPath(), "run", "-A", "--no-check", `${program}.ts`],
       [whereIs("node26")!, bundled],
       [whereIs("bun")!, "--no-install", bundled],
-    ]
+    ])
   ) {
     const url = await server.newSchema();
     const run = async (task: string) => {

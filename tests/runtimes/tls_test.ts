@@ -4,13 +4,17 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { createPrivateKey } from "node:crypto";
 import { once } from "node:events";
 import { type AddressInfo, createServer, type Socket } from "node:net";
-import { createServer as createTlsServer } from "node:tls";
+import { connect, createServer as createTlsServer } from "node:tls";
 import { fileURLToPath } from "node:url";
-import { issue } from "../support/certificates.ts";
+import { clientTls } from "../../src/ports/tcp/tls.ts";
+import { authority, issue, ofServer } from "../support/certificates.ts";
+import { eventually } from "../support/eventually.ts";
 import { needs, whereIs } from "../support/needs.ts";
-import { isFullRun } from "../support/sim_scenario.ts";
+import { RunningProcess } from "../support/netns_process.ts";
+import { isFullRun, someOf } from "../support/sim_scenario.ts";
 import { bundle } from "./bundle.ts";
 import { chains, type Row } from "./tls_chains.ts";
 import type { Dial } from "./tls_clients.ts";
@@ -71,7 +75,14 @@ Deno.test({
     node26: [whereIs("node26")!, bundled],
     bun: [whereIs("bun")!, "--no-install", bundled],
   };
-  for (const [runtime, [program, ...args]] of Object.entries(commands)) {
+  // Deno has accepted bad chains before, so the gate always tries it.
+  for (
+    const runtime of [
+      "deno",
+      ...someOf("tls", ["node26", "bun"] as const),
+    ] as const
+  ) {
+    const [program, ...args] = commands[runtime];
     await t.step(runtime, async () => {
       heard.clear();
       const { success, stderr } = await new Deno.Command(program!, {
@@ -87,6 +98,50 @@ Deno.test({
     });
   }
 });
+
+Deno.test({
+  name:
+    "a server that has only another's certificate is refused, also with version 1",
+  ignore: needs("openssl", "node26"),
+}, async () => {
+  const by = authority();
+  const servers = [[], ofServer].flatMap((extensions) => {
+    const own = issue({ by, extensions });
+    return [own, { ...own, key: withOtherSecret(own.key) }];
+  });
+  // Deno's own server refuses such a key.
+  await using node = new RunningProcess([
+    whereIs("node26")!,
+    "--eval",
+    `
+    for (const [at, identity] of ${JSON.stringify(servers)}.entries()) {
+      const server = require("node:tls").createServer(identity, (socket) => socket.on("error", () => {}).end());
+      server.listen(0, "127.0.0.1", () => console.log(at + " " + server.address().port));
+    }`,
+  ]);
+  await eventually(() => assert.equal(node.lines.length, servers.length));
+  const checked = clientTls({ verify: "peer", ca: by.cert }, "localhost");
+  assert(checked.ok);
+  const results = [];
+  for (const line of node.lines.toSorted()) {
+    const port = Number(line.split(" ")[1]);
+    const socket = connect({ ...checked.value, host: "127.0.0.1", port });
+    const result = once(socket, "secureConnect");
+    results.push(await result.then(() => "accepted", () => "refused"));
+    socket.destroy();
+  }
+  assert.deepEqual(results, ["accepted", "refused", "accepted", "refused"]);
+});
+
+/** A key of P-256 that still names its public part, by which OpenSSL matches it with a certificate. */
+function withOtherSecret(key: string): string {
+  const der = createPrivateKey(key).export({ type: "sec1", format: "der" });
+  // The secret has the bytes 7 to 38.
+  der[38]! ^= 1;
+  return `-----BEGIN EC PRIVATE KEY-----\n${
+    der.toString("base64")
+  }\n-----END EC PRIVATE KEY-----\n`;
+}
 
 function isTrusted({ name, isGood }: Row, client: Dial["client"]): boolean {
   if (client.endsWith("without ca")) return false;

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { needs, whereIs } from "../support/needs.ts";
+import { someOf } from "../support/sim_scenario.ts";
 import { bundle } from "./bundle.ts";
 
 const program = "tests/tour/run_program.ts";
@@ -19,7 +20,7 @@ Deno.test({
     program,
   );
   assert.match(here, /^[\da-f]{16}\n$/);
-  for (const runtime of runtimes) {
+  for (const runtime of someOf("tour", runtimes)) {
     assert.equal(await printed(whereIs(runtime)!, bundled), here, runtime);
   }
 });

@@ -15,6 +15,10 @@ export async function commitAll(
   const git = (...args: string[]) =>
     promisify(execFile)("git", args, { cwd: folder, env });
   await git("init", "--bare", repository);
+  // Otherwise each clone would spend seconds on compression.
+  for (const name of ["core.compression", "pack.window"]) {
+    await git(`--git-dir=${repository}`, "config", name, "0");
+  }
   const options = [
     ...[`--git-dir=${repository}`, "--work-tree=."],
     ...["-c", "user.name=test", "-c", "user.email=test@example.com"],
