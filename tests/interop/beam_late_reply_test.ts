@@ -1,11 +1,16 @@
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import type * as machines from "../durable/desk.ts";
 import { Beam } from "../support/beam/beam.ts";
-import { driverCommand, PlainNode } from "../support/beam/rookery_node.ts";
+import { PlainNode } from "../support/beam/rookery_node.ts";
 import { eventually } from "../support/eventually.ts";
 import { needs } from "../support/needs.ts";
 import { segment } from "../support/netns.ts";
 import { assertNoCrash } from "./beam_pair.ts";
+
+const driver = fileURLToPath(
+  new URL("../support/beam/driver.ts", import.meta.url),
+);
 
 Deno.test({
   name:
@@ -21,7 +26,7 @@ Deno.test({
   const beam = made.use(await Beam.start(lan.host(1)));
   const rookery = made.use(
     await PlainNode.start(lan.host(0), {
-      command: driverCommand("-A"),
+      command: [Deno.execPath(), "run", "-A", driver],
       durable: { store: `${folder}/desk.db` },
     }),
   );

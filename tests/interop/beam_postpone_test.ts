@@ -1,8 +1,12 @@
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { kinds } from "../postpone/cluster.ts";
-import { driverCommand } from "../support/beam/rookery_node.ts";
 import { needs } from "../support/needs.ts";
 import { assertNoCrash, connectedPair } from "./beam_pair.ts";
+
+const driver = fileURLToPath(
+  new URL("../support/beam/driver.ts", import.meta.url),
+);
 
 Deno.test({
   name:
@@ -16,7 +20,7 @@ Deno.test({
   );
   const { beam, rookery, nodeAtom } = made.use(
     await connectedPair({}, {
-      command: driverCommand("-A"),
+      command: [Deno.execPath(), "run", "-A", driver],
       durable: { store: `${folder}/shops.db` },
     }),
   );
