@@ -9,6 +9,7 @@ import { ownIds } from "./own_ids.ts";
 import type { PostponedEvents } from "./postpone/queue.ts";
 import { postpones } from "./postpone/selection.ts";
 import { watchPostponed } from "./postpone/steps.ts";
+import "./plans/mod.ts";
 import "./refusals.ts";
 import type { Runner } from "./runner.ts";
 import { hookRunner } from "./system_hooks.ts";

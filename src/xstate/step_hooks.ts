@@ -1,6 +1,6 @@
 /**
- * What steps do for requests and postponed events. Only a node has those, so `rookery/otp` doesn't load their code. Each
- * module sets its hook when it is loaded.
+ * What steps do for requests, postponed events and plans. Only a node has those, so `rookery/otp` doesn't load their code.
+ * Each module sets its hook when it is loaded.
  *
  * @module
  */
@@ -16,6 +16,8 @@ interface StepHooks {
   watchRefusals?: (ref: Ref) => void;
   /** Set by `postpone/queue.ts`. */
   holdRaised?: (machine: never, snapshot: never, event: never) => void;
+  /** Set by `plans/mod.ts`. */
+  planSteps?: (machine: object) => void;
 }
 
 /** Holds the postponed events of an actor on its system. */

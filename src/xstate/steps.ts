@@ -9,6 +9,7 @@
  * 4. The async context of the actor's host (`host_context.ts`).
  * 5. XState. It reports each microstep (`microsteps.ts`), runs actions (`actor_hooks.ts`), and sends events and sets timers
  *    (`system_hooks.ts`). A new context may be frozen (`frozen_contexts.ts`), and a refusal undoes the step (`refusals.ts`).
+ *    After a machine's first steps, its microsteps follow plans (`plans/mod.ts`).
  *
  * This replaces the actor's `_process`, `start` and `_error` (XState 5.33.5; `tests/processes/machines_trial` checks this). The first
  * step is that of `first_snapshot.ts`.

@@ -1,0 +1,56 @@
+/**
+ * Describes a machine by all that decides which states a microstep leaves and enters: the keys and types of its states, and
+ * which are initial. Machines of one shape share their plans, however they were made.
+ *
+ * @module
+ */
+import type { Machine, State } from "./types.ts";
+
+export interface Shape {
+  readonly type: string;
+  /** The key of a compound state's initial state. */
+  readonly initial: string | undefined;
+  readonly states: readonly (readonly [key: string, Shape])[];
+}
+
+export function shapeOf({ type, initial, states }: State): Shape {
+  return {
+    type,
+    initial: type === "compound" ? initial.target![0]!.key : undefined,
+    states: Object.entries(states).map(([key, inner]) => [key, shapeOf(inner)]),
+  };
+}
+
+/** All states of a machine, each at the index of its `order`. Undefined if the machine's shape doesn't decide its steps. */
+export function plannableStatesOf(
+  { root, idMap }: Machine,
+): readonly State[] | undefined {
+  const states = withDescendants(root);
+  // XState numbers states by counting their ids, so a repeated id gives two states one number.
+  const isNumbered = states.length === idMap.size &&
+    states.every(({ order }, at) => order === at);
+  return isNumbered && states.every(isPlannable) ? states : undefined;
+}
+
+function withDescendants(state: State): State[] {
+  return [state, ...Object.values(state.states).flatMap(withDescendants)];
+}
+
+function isPlannable(state: State): boolean {
+  return state.type !== "history" && !lacksInitial(state) &&
+    !hasMappedOutput(state);
+}
+
+/** XState throws for such a state in the middle of the microstep that enters it. */
+function lacksInitial({ config: { initial }, states }: State): boolean {
+  if (!initial) return false;
+  const key = typeof initial === "string" ? initial : initial.target;
+  return !Object.hasOwn(states, key);
+}
+
+/** XState's development build warns of an `output` that has functions as fields. */
+function hasMappedOutput({ output }: State): boolean {
+  return typeof output === "object" && output !== null &&
+    Object.values(Object.getOwnPropertyDescriptors(output))
+      .some(({ value, get }) => get || typeof value === "function");
+}
