@@ -163,6 +163,8 @@ function shown(key: string, value: any): unknown {
   // Bun's messages quote the code that has failed.
   if (value instanceof TypeError) return value.message.split(" (eval")[0];
   if (value instanceof Error) return value.message;
+  // The warnings of the development build have session ids, which count all actors of the process.
+  if (typeof value === "string") return value.replace(/\(x:\d+\)/, "");
   if (value?.sessionId) return `actor ${value.id}`;
   if (value?.machine && value.path) return `state ${value.id}`;
   return value === undefined ? `no ${key}` : value;

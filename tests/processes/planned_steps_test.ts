@@ -52,7 +52,7 @@ async function withNode<Result>(
   }
 }
 
-const add = assign({ count: ({ context }: any) => context.count + 1 });
+const add: any = assign({ count: ({ context }: any) => context.count + 1 });
 
 const counter = (): any =>
   createMachine({

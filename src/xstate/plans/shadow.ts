@@ -69,7 +69,8 @@ export class Shadow {
   constructor(shape: Shape) {
     const output = ({ event }: { readonly event: ShadowEvent }): void =>
       this.#note({ kind: "finish", event: doneEventOf(event) });
-    const machine = createMachine({ ...this.#configOf(shape), output });
+    const config: object = { ...this.#configOf(shape), output };
+    const machine = createMachine(config);
     this.#machine = machine as unknown as Machine;
     this.#states = plannableStatesOf(this.#machine)!;
     selectingWith(machine as never, () => this.#selected);

@@ -13,6 +13,7 @@ import type { AnyEvent, Scope } from "../private_types.ts";
 import type { Plans } from "./plans.ts";
 import type { DoneEvent, Next, Part, Plan } from "./shadow.ts";
 import type {
+  Action,
   BuiltInAction,
   BuiltInGuard,
   Extra,
@@ -205,7 +206,7 @@ export class Step {
       : machine.implementations.actions[name!];
     const info = { context, event, self: scope.self, system: scope.system };
     const params = paramsOf(use, context, event);
-    if (!action || !("resolve" in action)) {
+    if (!action || !isBuiltIn(action)) {
       const type = typeof use === "function"
         ? use.name || "(anonymous)"
         : name!;
@@ -224,6 +225,10 @@ export class Step {
 }
 
 const noActions: readonly Use[] = [];
+
+function isBuiltIn(action: Action): action is BuiltInAction {
+  return "resolve" in action;
+}
 
 function nameOf(use: Use): string | undefined {
   if (typeof use === "function") return undefined;
