@@ -125,7 +125,8 @@ export function wildMachine(seed: number, version: number, log: Log): any {
         hasChild ? x.sendTo(child, { type: pick(eventTypes) }) : [],
       ),
       exit: actions(1),
-      initial: state.type === "compound"
+      // XState runs the initial actions of a parallel state too.
+      initial: state.type === "compound" || state.states.q
         ? { target: key, actions: actions(1) }
         : undefined,
       on: Object.fromEntries(
@@ -172,6 +173,7 @@ function treeOf(
   const { random, pick } = chance;
   const types = ["compound", "compound", "parallel"];
   if (depth > 0) types.push("atomic", "atomic");
+  else if (!random(10)) types.push("atomic", "final");
   const isFinal = mayEnd && !random(depth > 1 ? 3 : 8);
   const type = isFinal ? "final" : depth > 2 ? "atomic" : pick(types);
   const state: any = { id: prefix + all.length, type, states: {} };

@@ -8,15 +8,17 @@ import type { Machine, State } from "./types.ts";
 
 export interface Shape {
   readonly type: string;
-  /** The key of a compound state's initial state. */
+  /** The key of its initial state. A parallel state may name one too, and then has initial actions. */
   readonly initial: string | undefined;
   readonly states: readonly (readonly [key: string, Shape])[];
 }
 
-export function shapeOf({ type, initial, states }: State): Shape {
+export function shapeOf(state: State): Shape {
+  const { type, config, states } = state;
+  const hasInitial = type === "compound" || config.initial;
   return {
     type,
-    initial: type === "compound" ? initial.target![0]!.key : undefined,
+    initial: hasInitial ? state.initial.target![0]!.key : undefined,
     states: Object.entries(states).map(([key, inner]) => [key, shapeOf(inner)]),
   };
 }
