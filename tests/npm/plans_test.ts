@@ -7,7 +7,7 @@ import assert from "node:assert/strict";
 import config from "../../deno.json" with { type: "json" };
 import { comparedVersions } from "../../src/xstate/plans/versions.ts";
 import { locked } from "../support/locked.ts";
-import { someOf } from "../support/sim_scenario.ts";
+import { isFullRun, someOf } from "../support/sim_scenario.ts";
 
 const root = new URL("../../", import.meta.url);
 const newest = locked(config.imports.xstate).split("@")[1]!;
@@ -28,19 +28,18 @@ Deno.test("the XState of the lock file was compared", () => {
   assert(comparedVersions.includes(newest), `Compare ${newest}, and list it`);
 });
 
-for (const version of someOf("compared versions", comparedVersions)) {
-  Deno.test(`planned steps equal those of XState ${version}`, async () => {
+const builds = [
+  ...comparedVersions.map((version) => [version, "production"] as const),
+  [newest, "development"] as const,
+];
+
+for (const [version, build] of someOf("compared builds", builds)) {
+  Deno.test(`planned steps equal those of XState ${version} for ${build}`, async () => {
     const test = `import "${root}tests/oracle/steps_test.ts";`;
-    const output = await deno(["test", "--allow-all"], test, version);
-    assert.match(output, /ok \| 1 passed/);
+    const args = ["test", "--allow-all", `--conditions=${build}`];
+    assert.match(await deno(args, test, version), /ok \| 1 passed/);
   });
 }
-
-Deno.test("planned steps equal those of XState's development build", async () => {
-  const test = `import "${root}tests/oracle/steps_test.ts";`;
-  const flags = ["test", "--allow-all", "--conditions=development"];
-  assert.match(await deno(flags, test, newest), /ok \| 1 passed/);
-});
 
 const run = ["run", "--allow-net", "--no-prompt"];
 
@@ -79,9 +78,10 @@ async function deno(
     await Deno.writeTextFile(`${cwd}/map.json`, JSON.stringify({ imports }));
     await Deno.writeTextFile(`${cwd}/main.js`, code);
     const options = ["--no-config", "--import-map=map.json", "--no-check"];
+    const env = { NO_COLOR: "1", ROOKERY_SEEDS: isFullRun ? "2" : "1" };
     const { success, stdout, stderr } = await new Deno.Command(
       Deno.execPath(),
-      { args: [...args, ...options, "main.js"], cwd, env: { NO_COLOR: "1" } },
+      { args: [...args, ...options, "main.js"], cwd, env },
     ).output();
     const text = new TextDecoder();
     assert(success, text.decode(stdout) + text.decode(stderr));

@@ -17,7 +17,7 @@ import {
   wildMachine,
 } from "./wild_machines.ts";
 
-const MACHINES = 100;
+const MACHINES = 60;
 
 scenario("planned steps equal those of XState", (first) => {
   const { take } = Step.prototype, { warn } = console;
@@ -44,7 +44,7 @@ scenario("planned steps equal those of XState", (first) => {
     console.warn = warn;
   }
   assert(planned > 15 * MACHINES, `Only ${planned} steps were planned`);
-}, { count: 4 });
+}, { count: 8 });
 
 /** Runs actors in turn, so that the later ones find plans: of their own machine, or of another that has its shape. */
 function traceOf(seed: number, prepare: (machine: any) => void): string[] {
