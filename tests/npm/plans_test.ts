@@ -37,7 +37,7 @@ for (const [version, build] of someOf("compared builds", builds)) {
   Deno.test(`planned steps equal those of XState ${version} for ${build}`, async () => {
     const test = `import "${root}tests/oracle/steps_test.ts";`;
     const args = ["test", "--allow-all", `--conditions=${build}`];
-    assert.match(await deno(args, test, version), /ok \| 1 passed/);
+    assert.match(await deno(args, test, version), /ok \| [1-9]\d* passed/);
   });
 }
 

@@ -6,7 +6,7 @@
  */
 // deno-lint-ignore-file no-explicit-any -- random machines have no types
 import assert from "node:assert/strict";
-import { createActor } from "xstate";
+import { createActor, createMachine, fromCallback, raise } from "xstate";
 import { planSteps } from "../../src/xstate/plans/mod.ts";
 import { Step } from "../../src/xstate/plans/step.ts";
 import { scenario } from "../support/sim_scenario.ts";
@@ -20,7 +20,7 @@ import {
 const MACHINES = 60;
 
 scenario("planned steps equal those of XState", (first) => {
-  const { take } = Step.prototype, { warn } = console;
+  const { take } = Step.prototype;
   let planned = 0;
   Step.prototype.take = function () {
     planned++;
@@ -29,28 +29,84 @@ scenario("planned steps equal those of XState", (first) => {
   try {
     for (let at = 0; at < MACHINES; at++) {
       const seed = first % 1_000_000 * MACHINES + at;
-      const expected = traceOf(seed, () => {});
-      const actual = traceOf(
-        seed,
-        (machine) => planSteps(machine, { isAllowed: true, unplannedSteps: 0 }),
-      );
-      const line = expected.findIndex((text, line) => text !== actual[line]);
-      const place = `machine ${seed}, after ${expected[line - 1]}`;
-      assert.deepEqual([place, actual[line]], [place, expected[line]]);
-      assert.equal(actual.length, expected.length, place);
+      compare(`machine ${seed}`, (...given) => runVersions(seed, ...given));
     }
   } finally {
     Step.prototype.take = take;
-    console.warn = warn;
   }
   assert(planned > 15 * MACHINES, `Only ${planned} steps were planned`);
 }, { count: 8 });
 
+const ending = (end: object) => ({
+  initial: "p",
+  states: { p: { on: { "*": "end" } }, end },
+});
+
+/** What few random machines do: a definition, and fields to restore it with. */
+const rarities: Record<string, readonly [object, object?]> = {
+  "a machine finishes in the state that it was restored in": [
+    { ...ending({ type: "final" }), on: { "*": ".end" } },
+    { value: "end" },
+  ],
+  "a region is done before the next one raises an event": [{
+    type: "parallel",
+    states: {
+      p: ending({ type: "final" }),
+      q: ending({ entry: raise({ type: "late" }) }),
+    },
+  }],
+  "two states have one id": [{
+    initial: "p",
+    states: { p: { id: "twin", on: { "*": "r" } }, q: { id: "twin" }, r: {} },
+  }],
+  "an output has a function as a field": [{
+    ...ending({ type: "final" }),
+    output: { mapped: () => 1 },
+  }],
+  "nothing handles the failure of a child": [
+    ending({ invoke: { src: fromCallback(() => assert.fail("child")) } }),
+  ],
+};
+
+for (const [name, [config, fields]] of Object.entries(rarities)) {
+  Deno.test(`planned steps equal those of XState if ${name}`, () =>
+    compare(name, (log, prepare) => {
+      const machine = createMachine(config);
+      prepare(machine);
+      const stored = fields && { status: "active", children: {}, ...fields };
+      runnerOf(randomOf(1), log)(machine, stored);
+    }));
+}
+
+type Prepare = (machine: object) => void;
+
+/** Runs a program with plans and without, and compares what it logs. */
+function compare(
+  name: string,
+  program: (log: Log, prepare: Prepare) => void,
+): void {
+  const traceOf = (prepare: Prepare): string[] => {
+    const lines: string[] = [], { warn } = console;
+    console.warn = (...parts) => lines.push(JSON.stringify(parts, shown));
+    try {
+      program(console.warn, prepare);
+    } finally {
+      console.warn = warn;
+    }
+    return lines;
+  };
+  const expected = traceOf(() => {});
+  const actual = traceOf((machine) =>
+    planSteps(machine, { isAllowed: true, unplannedSteps: 0 })
+  );
+  const line = expected.findIndex((text, line) => text !== actual[line]);
+  const place = `${name}, after ${expected[line - 1]}`;
+  assert.deepEqual([place, actual[line]], [place, expected[line]]);
+  assert.equal(actual.length, expected.length, place);
+}
+
 /** Runs actors in turn, so that the later ones find plans: of their own machine, or of another that has its shape. */
-function traceOf(seed: number, prepare: (machine: any) => void): string[] {
-  const lines: string[] = [];
-  const log: Log = console.warn = (...parts) =>
-    void lines.push(JSON.stringify(parts, shown));
+function runVersions(seed: number, log: Log, prepare: Prepare): void {
   const chance = randomOf(~seed), run = runnerOf(chance, log);
   const [first, second, third] = [0, 1, 2].map((version) =>
     wildMachine(seed, version, log)
@@ -68,7 +124,6 @@ function traceOf(seed: number, prepare: (machine: any) => void): string[] {
   }
   // A program may move a snapshot to another machine.
   run(third, migrated(undefined, first, chance), first);
-  return lines;
 }
 
 /** What `migrate` might return: any states, their keys in any order, some of them left out, and fields of the old version. */

@@ -215,6 +215,26 @@ Deno.test("XState's pure transition returns the actions of a planned step, and r
   assert.equal(planned.calls, 1);
 });
 
+Deno.test("the limit of a dry run ends a cycle in a planned machine", () => {
+  const again = {
+    actions: add,
+    guard: ({ context }: any) => context.count < 9,
+  };
+  const machine: any = createMachine({
+    context: { count: 0 },
+    initial: "idle",
+    states: { idle: { on: { go: "busy" } }, busy: { always: again } },
+  });
+  planSteps(machine, atOnce);
+  // As in `withLimit`, but lower.
+  const options = { value: { maxIterations: 3 } };
+  const limited = {
+    ...createActor(machine).getSnapshot(),
+    machine: Object.create(machine, { options }),
+  };
+  assert.throws(() => transition(machine, limited, { type: "go" }), /loop/);
+});
+
 Deno.test("XState takes the steps of a subclass, of a replaced transition, and of an unknown version", () => {
   using planned = counting(Step.prototype, "take");
   const flip = (machine: any, when = atOnce) => {
