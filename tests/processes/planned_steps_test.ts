@@ -16,6 +16,7 @@ import {
   planning,
   planSteps,
 } from "../../src/xstate/plans/mod.ts";
+import { Plans } from "../../src/xstate/plans/plans.ts";
 import { Shadow } from "../../src/xstate/plans/shadow.ts";
 import { Step } from "../../src/xstate/plans/step.ts";
 
@@ -24,11 +25,11 @@ await isPlanningAllowed;
 const atOnce = { isAllowed: true, unplannedSteps: 0 };
 
 /** Counts the calls of a method until it is disposed. */
-function counting(owner: any, name: string) {
+function counting(owner: any, name: string, counts = (_first: any) => true) {
   const original = owner[name];
   const counter = { calls: 0, [Symbol.dispose]: () => owner[name] = original };
   owner[name] = function (...given: unknown[]) {
-    counter.calls++;
+    if (counts(given[0])) counter.calls++;
     return original.apply(this, given);
   };
   return counter;
@@ -72,11 +73,14 @@ for (
 ) {
   Deno.test(`a ${kind} actor follows plans after its machine's first steps`, () =>
     withNode(4, async (node) => {
-      using planned = counting(Step.prototype, "take");
-      if (options) node.host("counter", counter(), options);
+      const machine = counter();
+      // Actors of other test files may still be running.
+      const isOwn = ([state]: any[]) => state.machine === machine;
+      using planned = counting(Plans.prototype, "of", isOwn);
+      if (options) node.host("counter", machine, options);
       const actor = options
         ? node.actor("counter", "1")
-        : node.spawn("counter", counter());
+        : node.spawn("counter", machine);
       for (let at = 0; at < 7; at++) await actor.ask({ type: "flip" });
       assert.equal((await actor.snapshot()).value, "odd");
       assert.equal(planned.calls, 3);
