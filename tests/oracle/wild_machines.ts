@@ -39,10 +39,10 @@ const oddities: readonly ((root: any, state: any) => unknown)[] = [
   (root) => root.output = { mapped: () => 1 },
 ];
 
-/** The versions of one seed have the same states. They differ in everything else, and those above 1 in their initial states. */
+/** The versions of one seed have the same tree of states. They differ in everything else, and those above 1 in their initial states. */
 export function wildMachine(seed: number, version: number, log: Log): any {
   const states: any[] = [];
-  const root = treeOf(randomOf(seed), states, `v${version}.s`);
+  const root = treeOf(randomOf(seed), states, version);
   const { random, pick, some } = randomOf(seed * 8 + version + 1);
   const anyId = () => `#${pick(states).id.replaceAll(".", "\\.")}`;
   let places = 0;
@@ -117,7 +117,8 @@ export function wildMachine(seed: number, version: number, log: Log): any {
   const eventless = () => [transition(true), transition(random(20) > 0)];
   for (const state of states) {
     const hasChild = !random(5), child = `child_${state.id}`;
-    const key = version > 1 ? pick(Object.keys(state.states)) : "p";
+    const inner = Object.keys(state.states);
+    const key = version > 1 ? pick(inner) : inner.at(-1);
     const keys = [...eventTypes, ...eventTypes, "d.*", "*"];
     Object.assign(state, {
       tags: some(() => pick(states).id),
@@ -126,7 +127,7 @@ export function wildMachine(seed: number, version: number, log: Log): any {
       ),
       exit: actions(1),
       // XState runs the initial actions of a parallel state too.
-      initial: state.type === "compound" || state.states.q
+      initial: state.type === "compound" || inner.length === 2
         ? { target: key, actions: actions(1) }
         : undefined,
       on: Object.fromEntries(
@@ -162,11 +163,14 @@ export function wildMachine(seed: number, version: number, log: Log): any {
   });
 }
 
-/** Adds each state to `all`. Keys that are numbers come first in an object, whenever they were added. */
+/** The keys of a state's children, by version. An object sorts those that are numbers, whenever they were added. */
+const childKeys = [["p", "q", "r"], ["1", "2", "p"], ["p", "q", "r"]];
+
+/** Adds each state to `all`. */
 function treeOf(
   chance: ReturnType<typeof randomOf>,
   all: any[],
-  prefix: string,
+  version: number,
   depth = 0,
   mayEnd = false,
 ): any {
@@ -176,11 +180,13 @@ function treeOf(
   else if (!random(10)) types.push("atomic", "final");
   const isFinal = mayEnd && !random(depth > 1 ? 3 : 8);
   const type = isFinal ? "final" : depth > 2 ? "atomic" : pick(types);
-  const state: any = { id: prefix + all.length, type, states: {} };
+  const state: any = { id: `v${version}.s${all.length}`, type, states: {} };
   all.push(state);
   if (type !== "compound" && type !== "parallel") return state;
-  for (const key of ["p", pick(["q", "2"]), "1"].slice(0, 1 + random(3))) {
-    state.states[key] = treeOf(chance, all, prefix, depth + 1, key !== "p");
+  const keys = childKeys[version]!.slice(0, 1 + random(3));
+  for (const key of keys) {
+    const isLast = key === keys.at(-1);
+    state.states[key] = treeOf(chance, all, version, depth + 1, !isLast);
   }
   return state;
 }

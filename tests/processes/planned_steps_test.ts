@@ -178,7 +178,12 @@ Deno.test("machines of one shape learn each plan once, and run their own actions
     createMachine({
       id,
       initial: "ajar",
-      states: { ajar: { on: { open: "wide" } }, wide: { entry: "note" } },
+      states: {
+        ajar: { on: { open: "wide" } },
+        wide: { entry: "note" },
+        // No other test has this shape.
+        spare: { type: "door" as any },
+      },
     });
   const machines = [door("a"), door("b")].flatMap((machine) =>
     [1, 2].map((copy) => {

@@ -47,7 +47,7 @@ export function planSteps(given: object, when: Planning = planning): void {
     else if (when.isAllowed && isUsual(machine, snapshot, event)) {
       states ??= plannableStatesOf(machine);
       plans ??= states && plansFor(machine.root);
-      if (plans && !plans.isFull) {
+      if (plans && !plans.hasGivenUp) {
         return new Step(plans, states!, scope, snapshot, event).take();
       }
       stepsLeft = Infinity;

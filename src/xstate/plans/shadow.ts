@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { createMachine } from "xstate";
+import { createMachine, type StateValue } from "xstate";
 import { selectingWith } from "../machine_hooks.ts";
 import type { AnyEvent, Scope } from "../private_types.ts";
 import { plannableStatesOf, type Shape } from "./shape.ts";
@@ -27,8 +27,17 @@ export interface Plan {
 
 export interface Next {
   readonly active: readonly number[];
-  /** A snapshot with XState's methods and the next `value`, which refers to no machine. */
+  readonly value: Value;
+  /** A snapshot with XState's fields and methods, which refers to no machine. */
   readonly model: Snapshot;
+}
+
+/** A state value, with its entries in the order in which XState adds them. */
+export type Value = number | readonly Entry[];
+
+interface Entry {
+  readonly state: number;
+  readonly inner: Value;
 }
 
 export type Part =
@@ -117,11 +126,13 @@ export class Shadow {
       entry: this.#marker(enter),
       exit: this.#marker(exit),
       initial: initial === undefined ? undefined : {
-        target: initial,
+        target: keyOf(initial),
         actions: this.#marker(() => entry.isDefault = true),
       },
       states: Object.fromEntries(
-        states.map(([key, inner]) => [key, this.#configOf(inner)]),
+        states.map((
+          inner,
+        ) => [keyOf(this.#statesDefined), this.#configOf(inner)]),
       ),
     };
   }
@@ -156,9 +167,21 @@ function doneEventOf({ type, output }: ShadowEvent): DoneEvent {
   return { prefix: type.slice(0, at), state, outputOf: output };
 }
 
+/** Not a bare number, by which an object would sort its keys. */
+function keyOf(order: number): string {
+  return `s${order}`;
+}
+
+function valueOf(value: StateValue): Value {
+  const orderOf = (key: string): number => Number(key.slice(1));
+  if (typeof value === "string") return orderOf(value);
+  return Object.entries(value)
+    .map(([key, inner]) => ({ state: orderOf(key), inner: valueOf(inner!) }));
+}
+
 function nextOf(after: Snapshot): Next {
   const active = after._nodes.map(({ order }) => order);
-  const none = undefined!;
-  const emptied = { machine: none, _nodes: none, tags: none };
-  return { active, model: Object.assign(after, emptied) };
+  const value = valueOf(after.value), none = undefined!;
+  const emptied = { machine: none, _nodes: none, value: none, tags: none };
+  return { active, value, model: Object.assign(after, emptied) };
 }

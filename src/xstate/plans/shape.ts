@@ -1,6 +1,7 @@
 /**
- * Describes a machine by all that decides which states a microstep leaves and enters: the keys and types of its states, and
- * which are initial. Machines of one shape share their plans, however they were made.
+ * Describes a machine by all that decides which states a microstep leaves and enters: the tree of its states, their
+ * types, and which are initial. Machines of one shape share their plans, however they were made and whatever their states are
+ * called.
  *
  * @module
  */
@@ -8,9 +9,9 @@ import type { Machine, State } from "./types.ts";
 
 export interface Shape {
   readonly type: string;
-  /** The key of its initial state. A parallel state may name one too, and then has initial actions. */
-  readonly initial: string | undefined;
-  readonly states: readonly (readonly [key: string, Shape])[];
+  /** The `order` of its initial state. A parallel state may name one too, and then has initial actions. */
+  readonly initial: number | undefined;
+  readonly states: readonly Shape[];
 }
 
 export function shapeOf(state: State): Shape {
@@ -18,8 +19,8 @@ export function shapeOf(state: State): Shape {
   const hasInitial = type === "compound" || config.initial;
   return {
     type,
-    initial: hasInitial ? state.initial.target![0]!.key : undefined,
-    states: Object.entries(states).map(([key, inner]) => [key, shapeOf(inner)]),
+    initial: hasInitial ? state.initial.target![0]!.order : undefined,
+    states: Object.values(states).map(shapeOf),
   };
 }
 

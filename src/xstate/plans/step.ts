@@ -11,7 +11,7 @@
 import { not, spawnChild, type StateValue, stopChild } from "xstate";
 import type { AnyEvent, Scope } from "../private_types.ts";
 import type { Plans } from "./plans.ts";
-import type { DoneEvent, Next, Part, Plan } from "./shadow.ts";
+import type { DoneEvent, Next, Part, Plan, Value } from "./shadow.ts";
 import type {
   Action,
   BuiltInAction,
@@ -262,7 +262,7 @@ function rebuilt(snapshot: Snapshot): Snapshot {
 
 /** Not a copy of `last`, to which the program may have added fields. As in XState, no two snapshots share `value` or `tags`. */
 function snapshotIn(
-  { active, model }: Next,
+  { active, value, model }: Next,
   states: readonly State[],
   last: Snapshot,
 ): Snapshot {
@@ -276,16 +276,18 @@ function snapshotIn(
   next.machine = last.machine;
   next.context = last.context;
   next._nodes = _nodes;
-  next.value = copyOfValue(model.value);
+  next.value = withKeys(value, states);
   next.tags = tags;
   next.children = last.children;
   next.historyValue = last.historyValue || {};
   return next;
 }
 
-function copyOfValue(value: StateValue): StateValue {
-  if (typeof value === "string") return value;
-  const copy = { ...value };
-  for (const key of Object.keys(copy)) copy[key] = copyOfValue(copy[key]!);
-  return copy;
+function withKeys(value: Value, states: readonly State[]): StateValue {
+  if (typeof value === "number") return states[value]!.key;
+  const named: Record<string, StateValue> = {};
+  for (const { state, inner } of value) {
+    named[states[state]!.key] = withKeys(inner, states);
+  }
+  return named;
 }
