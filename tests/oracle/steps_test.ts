@@ -55,6 +55,13 @@ const rarities: Record<string, readonly [object, object?]> = {
       q: ending({ entry: raise({ type: "late" }) }),
     },
   }],
+  "regions were entered in another order than they are defined in": [
+    {
+      type: "parallel",
+      states: { p: ending({}), q: ending({}), r: ending({}) },
+    },
+    { value: { r: "p", q: "p", p: "p" } },
+  ],
   "two states have one id": [{
     initial: "p",
     states: { p: { id: "twin", on: { "*": "r" } }, q: { id: "twin" }, r: {} },
@@ -215,8 +222,10 @@ function runnerOf(
 }
 
 function shown(key: string, value: any): unknown {
-  // Bun's messages quote the code that has failed.
-  if (value instanceof TypeError) return value.message.split(" (eval")[0];
+  // Bun's messages quote the code that has failed, or name its variable.
+  if (value instanceof TypeError) {
+    return value.message.replace(/ \(evaluating.*|^\w+(?= is not an Obj)/g, "");
+  }
   if (value instanceof Error) return value.message;
   // The warnings of the development build have session ids, which count all actors of the process.
   if (typeof value === "string") return value.replace(/\(x:\d+\)/, "");
