@@ -166,8 +166,9 @@ Deno.test("the events of other flooded lines count toward the least length", () 
 
 Deno.test("a flood ends although the load stays close to the actor's rate", () => {
   const shedder = flooded();
-  for (let nowMs = 3_000; nowMs <= 3_900; nowMs += 100) shedder.offered(nowMs);
-  assert.equal(shedder.isFlooded(3_900), false);
+  for (let nowMs = 3_000; nowMs <= 4_800; nowMs += 100) shedder.offered(nowMs);
+  assert.equal(shedder.isFlooded(4_899), true);
+  assert.equal(shedder.isFlooded(4_900), false);
 });
 
 Deno.test("a caller that gives up late proves overload, but only in a line that moves", () => {

@@ -34,6 +34,9 @@ const MEAN_MS = 5_000, MEAN_TURNS = 500;
 /** How long a line remembers an excess: in ms, or in turns or batches if those take longer. */
 const MEMORY_MS = 1_000, MEMORY_TURNS = 10, MEMORY_BATCHES = 4;
 
+/** A line is calm once it has refused nothing for so many times that. Random arrivals leave shorter lulls even in a flood. */
+const CALM_MEMORIES = 2;
+
 /** Shortest time between two searches of a line, in ms. */
 const SEARCH_MS = 20;
 
@@ -326,7 +329,7 @@ export class LoadShedder {
     this.#excessMs = Math.max(0, this.#excessMs - passedMs);
     this.#nowMs = nowMs;
     if (this.#excessMs === 0) this.#fullSinceMs = Infinity;
-    const isCalm = nowMs - this.#refusedAtMs >= this.#memoryMs;
+    const isCalm = nowMs - this.#refusedAtMs >= CALM_MEMORIES * this.#memoryMs;
     if (this.#excessMs === 0 || isCalm) this.#provenMs = 0;
   }
 }
