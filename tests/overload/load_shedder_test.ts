@@ -257,7 +257,9 @@ function dice(seed: number) {
     least * (most / least) ** chance();
   /** The times of random arrivals. */
   function* arrivals(fromMs: number, toMs: number, gapMs: number) {
-    for (let ms = fromMs; ms < toMs; ms -= Math.log(chance()) * gapMs) yield ms;
+    for (let ms = fromMs; ms < toMs; ms += -Math.log(chance()) * gapMs) {
+      yield ms;
+    }
   }
   return { chance, between, arrivals };
 }

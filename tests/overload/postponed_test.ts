@@ -238,6 +238,9 @@ testKinds(
     const [shop] = await cluster.run(kind, cluster.shop(100));
     const order = (n: number) =>
       shop.ask(work(n), { timeoutMs: 3_000, id: `order ${n}` });
+    // The first event causes a save at once, whose asks would keep their places anyway.
+    await cluster.sim.settle(order(-1));
+    await cluster.sim.advanceAsync(400);
     const retry = cluster.sleep(1_000).then(() => outcomeOf(order(59)));
     const outcomes = await paced(cluster, 60, 0, order);
     assert.equal(outcomes[58], "busy");

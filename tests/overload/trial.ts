@@ -100,7 +100,7 @@ export async function runRush(rush: Rush, seed: number): Promise<Figures> {
   };
   const look = (handle: any, timeoutMs: number) =>
     outcomeOf(handle.ask({ type: "look" }, { timeoutMs }));
-  for (let ms = 0; ms < rushMs; ms -= Math.log(chance()) * stepMs / factor) {
+  for (let ms = 0; ms < rushMs; ms += -Math.log(chance()) * stepMs / factor) {
     sim.clock.setTimeout(() => void call(calls++), ms);
   }
   const colds: Promise<string>[] = [];
