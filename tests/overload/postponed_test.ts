@@ -105,7 +105,7 @@ testKinds(
           book: [{ ...postpone, guard: isHeld }, {
             actions: [
               assign(({ event }) => ({ [event.seat]: true })),
-              raise(({ event }) => ({ type: "free", seat: event.seat }), {
+              raise(({ event }: any) => ({ type: "free", seat: event.seat }), {
                 delay: 200,
               }),
             ],
@@ -290,7 +290,10 @@ testKinds(
     const next = await cluster.startHost("10.0.0.3");
     const order = (n: number) =>
       shop.ask(work(n), { timeoutMs: 6_000, ...n % 2 && { id: `order ${n}` } });
-    await sim.advanceAsync(3_000);
+    // The first event causes a save at once, whose asks would keep their places.
+    await sim.settle(shop.ask({ type: "cpu", n: -1 }));
+    cluster.effects.length = 0;
+    await sim.advanceAsync(3_400);
     const outcomes = Promise.all(
       Array.from({ length: 100 }, (_, n) => outcomeOf(order(n))),
     );

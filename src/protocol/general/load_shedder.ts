@@ -220,7 +220,8 @@ export class LoadShedder {
     const provenMs = this.#proof(line, deadlineOf, nowMs);
     if (provenMs === 0) return none;
     const begins = this.#provenMs === 0 && this.#hasExcess &&
-      lengthOf(line) > this.#firstLength;
+      (lengthOf(line) > this.#firstLength ||
+        isFedLate(line, deadlineOf, nowMs));
     if (begins) {
       this.#shortFromMs = -Infinity;
       this.#refusedAtMs = nowMs;
@@ -361,6 +362,17 @@ export function deadlineAt(
   if (!time) return undefined;
   const { limitMs, waitedMs } = time;
   return { limitMs, untilMs: atMs + limitMs - waitedMs };
+}
+
+/** Whether even the latest ask has waited for half of its time. The line has then grown elsewhere, as in pages without batches. */
+function isFedLate<Item>(
+  line: Iterable<Item>,
+  deadlineOf: (item: Item) => Deadline | undefined,
+  nowMs: number,
+): boolean {
+  let latest: Deadline | undefined;
+  for (const item of line) latest = deadlineOf(item) ?? latest;
+  return latest !== undefined && latest.untilMs - nowMs < latest.limitMs / 2;
 }
 
 function lengthOf(line: Iterable<unknown>): number {

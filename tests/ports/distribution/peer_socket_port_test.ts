@@ -250,6 +250,7 @@ Deno.test("an accepted connection can be claimed once", () => {
 function writtenTo(sim: Simulation) {
   const taken: unknown[] = [];
   const messaging = {
+    readAhead: () => assert.fail("The connection is never behind"),
     opened() {},
     receive(_: string, [first]: readonly unknown[]) {
       if (first === "invalid") throw new TypeError("Invalid message");
