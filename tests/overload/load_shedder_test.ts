@@ -166,8 +166,9 @@ Deno.test("the events of other flooded lines count toward the least length", () 
 
 Deno.test("a flood ends although the load stays close to the actor's rate", () => {
   const shedder = flooded();
-  for (let nowMs = 3_000; nowMs <= 3_900; nowMs += 100) shedder.offered(nowMs);
-  assert.equal(shedder.isFlooded(3_900), false);
+  for (let nowMs = 3_000; nowMs <= 4_800; nowMs += 100) shedder.offered(nowMs);
+  assert.equal(shedder.isFlooded(4_899), true);
+  assert.equal(shedder.isFlooded(4_900), false);
 });
 
 Deno.test("a caller that gives up late proves overload, but only in a line that moves", () => {
@@ -256,7 +257,9 @@ function dice(seed: number) {
     least * (most / least) ** chance();
   /** The times of random arrivals. */
   function* arrivals(fromMs: number, toMs: number, gapMs: number) {
-    for (let ms = fromMs; ms < toMs; ms -= Math.log(chance()) * gapMs) yield ms;
+    for (let ms = fromMs; ms < toMs; ms += -Math.log(chance()) * gapMs) {
+      yield ms;
+    }
   }
   return { chance, between, arrivals };
 }

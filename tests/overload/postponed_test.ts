@@ -105,7 +105,7 @@ testKinds(
           book: [{ ...postpone, guard: isHeld }, {
             actions: [
               assign(({ event }) => ({ [event.seat]: true })),
-              raise(({ event }) => ({ type: "free", seat: event.seat }), {
+              raise(({ event }: any) => ({ type: "free", seat: event.seat }), {
                 delay: 200,
               }),
             ],
@@ -238,6 +238,9 @@ testKinds(
     const [shop] = await cluster.run(kind, cluster.shop(100));
     const order = (n: number) =>
       shop.ask(work(n), { timeoutMs: 3_000, id: `order ${n}` });
+    // The first event causes a save at once, whose asks would keep their places anyway.
+    await cluster.sim.settle(order(-1));
+    await cluster.sim.advanceAsync(400);
     const retry = cluster.sleep(1_000).then(() => outcomeOf(order(59)));
     const outcomes = await paced(cluster, 60, 0, order);
     assert.equal(outcomes[58], "busy");
@@ -287,7 +290,10 @@ testKinds(
     const next = await cluster.startHost("10.0.0.3");
     const order = (n: number) =>
       shop.ask(work(n), { timeoutMs: 6_000, ...n % 2 && { id: `order ${n}` } });
-    await sim.advanceAsync(3_000);
+    // The first event causes a save at once, whose asks would keep their places.
+    await sim.settle(shop.ask({ type: "cpu", n: -1 }));
+    cluster.effects.length = 0;
+    await sim.advanceAsync(3_400);
     const outcomes = Promise.all(
       Array.from({ length: 100 }, (_, n) => outcomeOf(order(n))),
     );

@@ -34,6 +34,9 @@ const MEAN_MS = 5_000, MEAN_TURNS = 500;
 /** How long a line remembers an excess: in ms, or in turns or batches if those take longer. */
 const MEMORY_MS = 1_000, MEMORY_TURNS = 10, MEMORY_BATCHES = 4;
 
+/** A line is calm once it has refused nothing for so many times that. Random arrivals leave shorter lulls even in a flood. */
+const CALM_MEMORIES = 2;
+
 /** Shortest time between two searches of a line, in ms. */
 const SEARCH_MS = 20;
 
@@ -217,7 +220,8 @@ export class LoadShedder {
     const provenMs = this.#proof(line, deadlineOf, nowMs);
     if (provenMs === 0) return none;
     const begins = this.#provenMs === 0 && this.#hasExcess &&
-      lengthOf(line) > this.#firstLength;
+      (lengthOf(line) > this.#firstLength ||
+        isFedLate(line, deadlineOf, nowMs));
     if (begins) {
       this.#shortFromMs = -Infinity;
       this.#refusedAtMs = nowMs;
@@ -326,7 +330,7 @@ export class LoadShedder {
     this.#excessMs = Math.max(0, this.#excessMs - passedMs);
     this.#nowMs = nowMs;
     if (this.#excessMs === 0) this.#fullSinceMs = Infinity;
-    const isCalm = nowMs - this.#refusedAtMs >= this.#memoryMs;
+    const isCalm = nowMs - this.#refusedAtMs >= CALM_MEMORIES * this.#memoryMs;
     if (this.#excessMs === 0 || isCalm) this.#provenMs = 0;
   }
 }
@@ -358,6 +362,17 @@ export function deadlineAt(
   if (!time) return undefined;
   const { limitMs, waitedMs } = time;
   return { limitMs, untilMs: atMs + limitMs - waitedMs };
+}
+
+/** Whether even the latest ask has waited for half of its time. The line has then grown elsewhere, as in pages without batches. */
+function isFedLate<Item>(
+  line: Iterable<Item>,
+  deadlineOf: (item: Item) => Deadline | undefined,
+  nowMs: number,
+): boolean {
+  let latest: Deadline | undefined;
+  for (const item of line) latest = deadlineOf(item) ?? latest;
+  return latest !== undefined && latest.untilMs - nowMs < latest.limitMs / 2;
 }
 
 function lengthOf(line: Iterable<unknown>): number {
