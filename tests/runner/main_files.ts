@@ -20,6 +20,7 @@ export const mainGroups: Readonly<Record<string, readonly string[]>> = {
     "tests/node/start_test.ts",
     "tests/node/ending_test.ts",
     "tests/node/typed_events_test.ts",
+    "tests/node/using_test.ts",
     "tests/node/warnings_test.ts",
     "tests/node/freeze/changes_test.ts",
     // Discovery
@@ -81,6 +82,7 @@ export const mainGroups: Readonly<Record<string, readonly string[]>> = {
     // Named actors and groups
     "tests/processes/actors_test.ts",
     "tests/processes/restart_test.ts",
+    "tests/processes/planned_steps_test.ts",
     "tests/processes/supervisors_test.ts",
     "tests/processes/drain_test.ts",
     "tests/processes/typed/cluster_test.ts",
@@ -106,6 +108,9 @@ export const mainGroups: Readonly<Record<string, readonly string[]>> = {
     "tests/handlers/enqueue_test.ts",
     "tests/handlers/options_test.ts",
     "tests/handlers/timers_test.ts",
+    // Overload
+    "tests/overload/load_shedder_test.ts",
+    "tests/overload/durable_turns_test.ts",
     // Request ids
     "tests/ids/http_test.ts",
     "tests/ids/stored_test.ts",
