@@ -469,6 +469,53 @@ for (const slowMs of [0, 1_500]) {
   });
 }
 
+for (const end of ["an orderly stop", "a crash after their timeout"]) {
+  Deno.test(`a saved actor keeps the asks with ids of a line that has moved, through ${end}`, async () => {
+    const cluster = await startCluster(), { sim } = cluster;
+    const note = assign(({ context, event }: any) => ({
+      owners: [...context.owners, event.n],
+    }));
+    const logic = createMachine({
+      context: { owners: [] },
+      initial: "free",
+      states: {
+        free: { on: { take: { target: "held", actions: note } } },
+        held: { on: { take: postpone, give: "free" } },
+      },
+    } as any);
+    const hostAt = async (address: string) => {
+      const node = await cluster.startHost(address);
+      node.host("lock", logic, { store: { everyMs: 1_000 } });
+      return node;
+    };
+    const first = await hostAt("10.0.0.3");
+    await sim.advanceAsync(3_000);
+    const lock = cluster.front.actor("lock", "door");
+    const take = (n: number) =>
+      outcomeOf(
+        lock.ask({ type: "take", n }, { timeoutMs: 5_000, id: `take ${n}` }),
+      );
+    const give = () => sim.settle(lock.ask({ type: "give" }));
+    await sim.settle(take(0));
+    await sim.advanceAsync(300);
+    const outcomes = Promise.all([1, 2, 3].map(take));
+    await sim.advanceAsync(100);
+    await give();
+    await sim.advanceAsync(2_000);
+    if (end === "an orderly stop") await sim.settle(first.stop());
+    // No retry brings the events again.
+    await sim.settle(outcomes);
+    await sim.advanceAsync(3_000);
+    sim.network.host("10.0.0.3").kill();
+    await hostAt("10.0.0.4");
+    await sim.advanceAsync(30_000);
+    await give();
+    await give();
+    const { context } = await sim.settle<any>(lock.snapshot());
+    assert.deepEqual(context.owners, [0, 1, 2, 3]);
+  });
+}
+
 Deno.test("the busy of a nested ask doesn't reach the outer caller as busy", async () => {
   const cluster = await startCluster(), { front, host, sim } = cluster;
   const [shop] = await cluster.run("memory", cluster.shop(100));
