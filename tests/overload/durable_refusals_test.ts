@@ -340,3 +340,20 @@ for (const [name, obstruct] of Object.entries(obstacles)) {
     assert.deepEqual(heard, ["missed", "closed"]);
   });
 }
+
+Deno.test("timers run while a caller of a node with too many deliveries retries at once", async () => {
+  const cluster = new DurableCluster(), { sim } = cluster;
+  const { host: { node } } = await cluster.startShop(0);
+  const ask = (key: string, timeoutMs: number) =>
+    outcomeOf(node.actor("shop", key).ask({ type: "cpu" }, { timeoutMs }));
+  cluster.commitMs = 1_500;
+  for (let n = 0; n < 1_600; n++) void ask(`key ${n}`, 60_000);
+  await sim.advanceAsync(2_600);
+  let refusals = 0;
+  const insist = async () => {
+    while (refusals < 2_000 && await ask("late", 1_000) === "busy") refusals++;
+  };
+  void insist();
+  await sim.advanceAsync(100);
+  assert(refusals > 0 && refusals <= 10, `${refusals} refusals`);
+});
