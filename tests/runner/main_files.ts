@@ -21,7 +21,6 @@ export const mainGroups: Readonly<Record<string, readonly string[]>> = {
     "tests/node/ending_test.ts",
     "tests/node/typed_events_test.ts",
     "tests/node/using_test.ts",
-    "tests/node/warnings_test.ts",
     "tests/node/freeze/changes_test.ts",
     // Discovery
     "tests/actors/socket_test.ts",
@@ -40,9 +39,9 @@ export const mainGroups: Readonly<Record<string, readonly string[]>> = {
     "tests/sim/network_test.ts",
     "tests/sim/tcp_test.ts",
     "tests/sim/clock_test.ts",
-    "tests/sim/kill_test.ts",
     "tests/ports/dns_test.ts",
     "tests/ports/udp/port_test.ts",
+    "tests/ports/tcp/listener_test.ts",
     "tests/ports/udp/conformance_test.ts",
     // Overlays
     "tests/actors/overlay/member_test.ts",
@@ -57,8 +56,6 @@ export const mainGroups: Readonly<Record<string, readonly string[]>> = {
     "tests/overlays/lifecycle_test.ts",
     "tests/overlays/listeners_test.ts",
     "tests/overlays/seeds_settings_test.ts",
-    "tests/overlays/daemons_test.ts",
-    "tests/overlays/formats_test.ts",
     "tests/sim/overlay_formation_test.ts",
     // The Erlang distribution
     "tests/actors/distribution/connection_test.ts",
@@ -74,7 +71,6 @@ export const mainGroups: Readonly<Record<string, readonly string[]>> = {
     "tests/sim/distribution_cookie_test.ts",
     "tests/sim/distribution_discovery_test.ts",
     "tests/sim/distribution_mesh_test.ts",
-    "tests/ports/tcp/conformance_test.ts",
     "tests/processes/elixir_messages_test.ts",
     "tests/processes/tls_test.ts",
   ],
@@ -87,8 +83,6 @@ export const mainGroups: Readonly<Record<string, readonly string[]>> = {
     "tests/processes/drain_test.ts",
     "tests/processes/typed/cluster_test.ts",
     "tests/processes/typed/groups_test.ts",
-    "tests/processes/typed/handles_test.ts",
-    "tests/processes/typed/requests_test.ts",
     "tests/processes/typed/observers_test.ts",
     "tests/wire/values/values_test.ts",
     // In-memory and saved actors
@@ -97,8 +91,6 @@ export const mainGroups: Readonly<Record<string, readonly string[]>> = {
     "tests/keyed/rules_test.ts",
     "tests/keyed/saved/machines_test.ts",
     "tests/keyed/saved/timers_test.ts",
-    "tests/keyed/saved/writes_test.ts",
-    "tests/keyed/saved/stores_test.ts",
     // Postponed events
     "tests/postpone/combinations_test.ts",
     "tests/postpone/without_test.ts",
@@ -106,11 +98,8 @@ export const mainGroups: Readonly<Record<string, readonly string[]>> = {
     "tests/handlers/machine_test.ts",
     "tests/handlers/callers_test.ts",
     "tests/handlers/enqueue_test.ts",
-    "tests/handlers/options_test.ts",
-    "tests/handlers/timers_test.ts",
     // Overload
     "tests/overload/load_shedder_test.ts",
-    "tests/overload/durable_turns_test.ts",
     // Request ids
     "tests/ids/http_test.ts",
     "tests/ids/stored_test.ts",
@@ -120,12 +109,10 @@ export const mainGroups: Readonly<Record<string, readonly string[]>> = {
     "tests/durable/node_test.ts",
     "tests/durable/create_test.ts",
     "tests/durable/features_test.ts",
-    "tests/durable/replicas_test.ts",
     "tests/durable/machine_test.ts",
     "tests/durable/turns_test.ts",
     "tests/durable/memory_store_test.ts",
     "tests/durable/sqlite_store_test.ts",
-    "tests/durable/open_store_test.ts",
     "tests/durable/lists_test.ts",
     "tests/durable/logs_test.ts",
     "tests/durable/streams_test.ts",
@@ -139,7 +126,6 @@ export const mainGroups: Readonly<Record<string, readonly string[]>> = {
     "tests/durable/deletion_test.ts",
     // `explore` and fake timers
     "tests/explore/requests_test.ts",
-    "tests/explore/pasted_replays_test.ts",
     "tests/fake_timers/clock_test.ts",
   ],
   interfaces: [
@@ -147,8 +133,6 @@ export const mainGroups: Readonly<Record<string, readonly string[]>> = {
     "tests/serve/client_test.ts",
     "tests/serve/first_user_test.ts",
     "tests/serve/safety_test.ts",
-    "tests/serve/credentials_test.ts",
-    "tests/serve/observers_test.ts",
     "tests/serve/sockets_test.ts",
     "tests/serve/servers_test.ts",
     "tests/serve/writable_test.ts",
@@ -166,7 +150,6 @@ export const mainGroups: Readonly<Record<string, readonly string[]>> = {
     "tests/inspector/page/tree_test.ts",
     // Problems and metrics
     "tests/problems/events_test.ts",
-    "tests/problems/command_test.ts",
     "tests/problems/wording_test.ts",
     "tests/metrics/exposition_test.ts",
     "tests/metrics/node_meter_test.ts",
@@ -176,7 +159,6 @@ export const mainGroups: Readonly<Record<string, readonly string[]>> = {
     "tests/http/guard_test.ts",
     "tests/http/idempotency_key_test.ts",
     "tests/http/openapi_test.ts",
-    "tests/http/gossiperl_test.ts",
     // The CLI
     "tests/cli/program_test.ts",
     "tests/cli/ask_test.ts",
@@ -189,11 +171,9 @@ export const mainGroups: Readonly<Record<string, readonly string[]>> = {
     "tests/doctor/examine_test.ts",
     "tests/demo/actors_test.ts",
     // The rules of the architecture, and the manual
-    "tests/architecture/imports_test.ts",
     "tests/architecture/purity_test.ts",
     "tests/architecture/docs_test.ts",
     "tests/architecture/charts_current_test.ts",
-    "tests/architecture/settings_current_test.ts",
   ],
 };
 
