@@ -23,7 +23,6 @@ const programs = [
   "tests/interop/overlay_script.ts",
   "tests/support/beam/driver.ts",
   "tests/support/browser/board_replica.ts",
-  "tests/support/browser/node_program.ts",
   "tests/support/hosted_program.ts",
 ] as const;
 

@@ -4,6 +4,7 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import {
   type Node,
   type NodeEvent,
@@ -14,7 +15,6 @@ import { type Demo, startDemo } from "../../../src/demo/demo.ts";
 import { httpNetwork } from "../../../src/ports/http/server.ts";
 import { realWorld } from "../../../src/ports/real_world.ts";
 import type { HttpNetwork } from "../../../src/ports/world.ts";
-import { bundled } from "../bundled.ts";
 import { RunningProcess } from "../netns_process.ts";
 import { patienceMs } from "../node_process.ts";
 import { freePort } from "../free_port.ts";
@@ -121,7 +121,7 @@ export async function startNodeProcess(
     readonly withLamp?: boolean;
   },
 ): Promise<RunningProcess> {
-  const script = bundled("tests/support/browser/node_program.ts");
+  const script = fileURLToPath(new URL("./node_program.ts", import.meta.url));
   const command = [Deno.execPath(), "run", "--allow-net", script];
   const given = JSON.stringify({ topologies: {}, ...settings });
   const process = new RunningProcess([...command, given]);

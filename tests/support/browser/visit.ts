@@ -12,6 +12,7 @@ import type {
 } from "playwright-core";
 import { type BriefElements, notification, recorderOf } from "./brief.ts";
 import { oldBrowser } from "./old_browser.ts";
+import { isFullRun } from "../sim_scenario.ts";
 
 export interface VisitOptions {
   /** Default: light. */
@@ -97,16 +98,16 @@ export class Visit implements AsyncDisposable {
     return page;
   }
 
-  /** Waits until the page is painted. With `ROOKERY_SCREENSHOTS=folder`, saves a screenshot under this name. */
+  /** Waits until the page is painted. The soak also takes a screenshot. With `ROOKERY_SCREENSHOTS=folder`, saves one under this name. */
   async screenshot(name: string): Promise<void> {
     const folder = Deno.env.get("ROOKERY_SCREENSHOTS");
-    if (!folder) {
+    if (!folder && !isFullRun) {
       return await this.page.evaluate(`document.fonts.ready.then(() =>
         new Promise((end) => requestAnimationFrame(() => requestAnimationFrame(() => end()))))`);
     }
     const png = await this.page.screenshot({ animations: "disabled" });
     assert(png.length > 1_000, `the picture ${name} is empty`);
-    await Deno.writeFile(`${folder}/${name}.png`, png);
+    if (folder) await Deno.writeFile(`${folder}/${name}.png`, png);
   }
 
   /** Closes the page, and fails the test if anything unexpected went wrong. */
