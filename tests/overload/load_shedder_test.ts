@@ -196,6 +196,30 @@ Deno.test("a line that overflows for a second is flooded, and keeps the asks tha
   assert.deepEqual(shed(shedder, line, 1_500), [20]);
 });
 
+Deno.test("a line that stands still isn't flooded by overflowing", () => {
+  const shedder = moving(400);
+  for (let nowMs = 500; nowMs <= 3_000; nowMs += 100) {
+    shedder.offered(nowMs, 2);
+    shedder.overflowed(20, ask(60_000, nowMs), nowMs);
+    assert.equal(shedder.isFlooded(nowMs), false, `at ${nowMs} ms`);
+  }
+});
+
+Deno.test("events that come before a line knows its pace count as no excess", () => {
+  const shedder = new LoadShedder("shop");
+  shedder.offered(2_600, 100);
+  moving(2_900, shedder);
+  assert.deepEqual(shed(shedder, [undefined, ask(3_000)], 2_900), [1]);
+  assert.equal(shedder.isFlooded(2_900), false);
+});
+
+Deno.test("a calm line doesn't end the flood that another has passed on", () => {
+  const follower = moving(2_900);
+  follower.follow(flooded(), 2_900);
+  follower.follow(moving(2_900), 2_900);
+  assert.equal(follower.isFlooded(2_900), true);
+});
+
 Deno.test("the listener gets each refusal, and the turns of the second after it", () => {
   const told: string[] = [];
   const shedder = flooded(moving(

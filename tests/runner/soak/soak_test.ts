@@ -134,6 +134,18 @@ Deno.test("the soak takes paths, and gives each round new seeds", async () => {
   assert.deepEqual([code, new Set(rounds).size], [0, rounds.length]);
 });
 
+Deno.test("the soak fails with a job and prints its replay, and names a missing program", async () => {
+  const trial = "tests/interop/lan_trial_test.ts";
+  const args = [...soak, "--short", trial, "tests/sim/random_test.ts"];
+  const failed = await deno(args, { PATH: "", ROOKERY_REQUIRE: "all" });
+  assert.equal(failed.code, 1);
+  assert.match(failed.out, /\n[1-9]\d* passed, 1 failed\n$/);
+  assert.match(failed.err, /^Replay: .*SEEDS_FROM=\S+ .*lan_trial_test\.ts$/m);
+  const skipped = await deno(args, { PATH: "", ROOKERY_REQUIRE: "" });
+  assert.equal(skipped.code, 0, skipped.err);
+  assert.match(skipped.out, /^Skipped for lack of: .*\bip\b/m);
+});
+
 Deno.test("the soak fails if it is given nothing to do", async () => {
   for (
     const [args, error] of [
