@@ -53,7 +53,7 @@ jobs:
           node-version: 26
       # The runner's Node may come with an earlier npm.
       - run: npm install --global npm@12
-      - run: npx -y deno@2.9.10 task npm
+      - run: npx -y deno@2.9.11 task npm
       - name: Publish
         env:
           # Only for the first release: npm can trust a workflow once the package exists.

@@ -24,4 +24,4 @@ jobs:
       - uses: actions/setup-node@v7
         with:
           node-version: 26
-      - run: npx -y deno@2.9.10 task test
+      - run: npx -y deno@2.9.11 task test

@@ -7,7 +7,7 @@
  * @module
  */
 import config from "../../deno.json" with { type: "json" };
-import { versionsMin } from "../ports/old_runtime.ts";
+import { denoPackage, versionsMin } from "../ports/old_runtime.ts";
 
 export interface Module {
   /** Its key in `exports`, such as `./otp`. */
@@ -69,8 +69,7 @@ export function repositoryManifest(): object {
     files: ["dist/npm"],
     // A task of the root would first download the packages of all tests.
     scripts: {
-      prepare:
-        `npx -y deno@${versionsMin.Deno} task --cwd src/npm build --if-changed`,
+      prepare: `npx -y ${denoPackage} task --cwd src/npm build --if-changed`,
     },
   };
 }

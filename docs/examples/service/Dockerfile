@@ -1,4 +1,4 @@
-FROM denoland/deno:2.9.10
+FROM denoland/deno:2.9.11
 COPY rookery /opt/rookery
 COPY --chown=deno app /opt/app
 WORKDIR /opt/app

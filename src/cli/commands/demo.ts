@@ -10,7 +10,7 @@ import { overlayName } from "../../demo/overlay.ts";
 import { lostParcel } from "../../demo/post.ts";
 import type { HttpListening } from "../../api/http.ts";
 import type { NodeEvent } from "../../api/events.ts";
-import { versionsMin } from "../../ports/old_runtime.ts";
+import { denoPackage } from "../../ports/old_runtime.ts";
 import { outputOf } from "../../ports/output.ts";
 import { realWorld } from "../../ports/real_world.ts";
 import { httpPorts } from "../../protocol/settings/http.ts";
@@ -159,7 +159,7 @@ function* commands(
   const reader = isStored ? url : ` --token ${settings!.read_token}${url}`;
   const root = isStored ? url : ` --user ${username}:${password}${url}`;
   const permissions = isStored ? "-A" : "--allow-net";
-  const deno = `npx -y deno@${versionsMin.Deno}`;
+  const deno = `npx -y ${denoPackage}`;
   const program = `  ${invocation(permissions, deno)}`;
   yield `${program} actors --watch${reader}`;
   yield `${program} chart actors/lights${reader}`;
