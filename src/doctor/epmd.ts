@@ -27,14 +27,18 @@ export function checkEpmd(
       asking[Symbol.dispose]();
       resolve({ host, port, isThisHost, result });
     };
-    const asking = exchange(tcp, { host, port }, {
-      request: encodeEpmdRequest({ type: "names" }),
-      isEnough: ({ length }) => length > EPMD_NAMES_BYTES_MAX,
-      done(bytes, failure) {
-        if (failure) return end({ reason: `epmd_${failure.code}` });
-        end(resultOf(bytes, port));
+    const asking = exchange(
+      tcp,
+      { host, port },
+      {
+        request: encodeEpmdRequest({ type: "names" }),
+        isEnough: ({ length }) => length > EPMD_NAMES_BYTES_MAX,
+        done(bytes, failure) {
+          if (failure) return end({ reason: `epmd_${failure.code}` });
+          end(resultOf(bytes, port));
+        },
       },
-    });
+    );
     const timer = clock.setTimeout(
       () => end({ reason: "epmd_timed_out" }),
       replyMsMax,

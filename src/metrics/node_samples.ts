@@ -88,9 +88,14 @@ export function sampledFamilies(
   );
   const connections = node.nodes().map((it): Reading => [it.direction, 1]);
   return [
-    gauge("rookery_actors", "Actors, without members of pools.", [], [[
-      actors.length,
-    ]]),
+    gauge(
+      "rookery_actors",
+      "Actors, without members of pools.",
+      [],
+      [[
+        actors.length,
+      ]],
+    ),
     gauge(
       "rookery_pool_members",
       "Actors in each pool.",

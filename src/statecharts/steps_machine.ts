@@ -29,27 +29,30 @@ export function stepsMachine(
   type: string,
   steps: AnyActorLogic,
 ): AnyStateMachine {
-  const machine = createMachine({
-    id: "steps",
-    types: { context: {} as Context },
-    context: ({ input }) => ({ input }),
-    initial: "running",
-    states: {
-      running: {
-        invoke: {
-          id: type,
-          src: type,
-          input: ({ context }) => context.input,
-          onDone: {
-            target: "done",
-            actions: assign(({ event }) => ({ output: event.output })),
+  const machine = createMachine(
+    {
+      id: "steps",
+      types: { context: {} as Context },
+      context: ({ input }) => ({ input }),
+      initial: "running",
+      states: {
+        running: {
+          invoke: {
+            id: type,
+            src: type,
+            input: ({ context }) => context.input,
+            onDone: {
+              target: "done",
+              actions: assign(({ event }) => ({ output: event.output })),
+            },
           },
         },
+        done: { type: "final" },
       },
-      done: { type: "final" },
+      output: ({ context }) => context.output,
     },
-    output: ({ context }) => context.output,
-  }, { actors: { [type]: steps } });
+    { actors: { [type]: steps } },
+  );
   machines.add(machine);
   return machine;
 }

@@ -70,12 +70,18 @@ type Reads = Map<object, Set<PropertyKey>>;
 function readsOf(value: unknown, run: (value: unknown) => void): Reads {
   const reads: Reads = new Map();
   const watch = (part: object): object =>
-    !isPlainObject(part) ? part : new Proxy({ ...part }, {
-      get(copy, key): unknown {
-        reads.set(part, (reads.get(part) ?? new Set<PropertyKey>()).add(key));
-        return replaceParts(Reflect.get(copy, key), watch);
+    !isPlainObject(part) ? part : new Proxy(
+      { ...part },
+      {
+        get(copy, key): unknown {
+          reads.set(
+            part,
+            (reads.get(part) ?? new Set<PropertyKey>()).add(key),
+          );
+          return replaceParts(Reflect.get(copy, key), watch);
+        },
       },
-    });
+    );
   run(replaceParts(value, watch));
   return reads;
 }

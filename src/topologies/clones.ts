@@ -30,13 +30,16 @@ export class Clones {
     this.skip(address);
     if (!isPermitted({ name: "net" })) return;
     const options = { shared: false, broadcast: false, receiveBytesMax: 64 };
-    const socket = this.#udp.open({ ...options, address, port: 0 }, {
-      datagram() {},
-      bound: () => socket.close(),
-      failed: ({ code }) => {
-        socket.close();
-        if (code === "address_unavailable") this.#found(address);
+    const socket = this.#udp.open(
+      { ...options, address, port: 0 },
+      {
+        datagram() {},
+        bound: () => socket.close(),
+        failed: ({ code }) => {
+          socket.close();
+          if (code === "address_unavailable") this.#found(address);
+        },
       },
-    });
+    );
   }
 }

@@ -23,11 +23,10 @@ export async function run(): Promise<readonly Row[]> {
     await Deno.writeTextFile(`${folder}/peak.js`, printPeak);
     fill(`${folder}/first.db`, count);
     for (
-      const [target, from, to] of [["PostgreSQL", `${folder}/first.db`, url], [
-        "SQLite",
-        url,
-        `${folder}/second.db`,
-      ]] as const
+      const [target, from, to] of [
+        ["PostgreSQL", `${folder}/first.db`, url],
+        ["SQLite", url, `${folder}/second.db`],
+      ] as const
     ) {
       const startMs = performance.now();
       const { success, stdout, stderr } = await new Deno.Command(

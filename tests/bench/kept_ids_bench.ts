@@ -58,9 +58,7 @@ async function start(store: string): Promise<any> {
 
 /** It has the default time limit, so the benchmark fails if an ask is blocked. */
 function deposit(node: any, key: string, id = effectId({})): Promise<number> {
-  return node.actor("account", key).ask({ type: "deposit" }, {
-    id,
-  });
+  return node.actor("account", key).ask({ type: "deposit" }, { id });
 }
 
 async function timeOf(work: () => Promise<unknown>): Promise<number> {

@@ -55,9 +55,10 @@ async function calls(command: readonly string[]): Promise<readonly Row[]> {
   const beside = own("keyed", "keyed, beside Effect");
   return [
     ...await compare([own("keyed"), own("named")], [["named", "keyed"]]),
-    ...await compare([beside, await effect(host, stack)], [
-      [beside.name, "Effect Cluster"],
-    ]),
+    ...await compare(
+      [beside, await effect(host, stack)],
+      [[beside.name, "Effect Cluster"]],
+    ),
   ];
 }
 

@@ -44,10 +44,11 @@ export async function run(): Promise<readonly Row[]> {
   // A mistake shows before anything starts.
   loads.forEach(sizeOf);
   const names = selected("SYSTEMS", Object.keys(systems));
-  const versions = selected("ONLY", ["today", "frozen", "released"], [
-    "today",
-    "frozen",
-  ]);
+  const versions = selected(
+    "ONLY",
+    ["today", "frozen", "released"],
+    ["today", "frozen"],
+  );
   // A round of `toy` takes only milliseconds. After five, equal code can differ by a fifth.
   const usualRounds = roundsOr(5), toyRounds = roundsOr(40);
   if (needs("node26", "postgres")) return [];

@@ -168,9 +168,11 @@ async function play(
   });
   for (let round = 0; round < setting("ROUNDS", 5); round++) {
     if (setting("AT_ONCE", 0)) await Promise.all(turns.map((turn) => turn()));
-    else {for (const turn of round % 2 ? turns.toReversed() : turns) {
+    else {
+      for (const turn of round % 2 ? turns.toReversed() : turns) {
         await turn();
-      }}
+      }
+    }
   }
   for (const { name, servers, players } of all) {
     const folder = Deno.env.get("PROFILE");

@@ -146,9 +146,10 @@ async function addToAll(
 ): Promise<number> {
   const sinceMs = performance.now();
   await Promise.all(Array.from({ length }, async (_, key) => {
-    const n = await node.actor(type, `${key}`).ask({ type: "add" }, {
-      timeoutMs,
-    });
+    const n = await node.actor(type, `${key}`).ask(
+      { type: "add" },
+      { timeoutMs },
+    );
     if (n !== expected) throw new Error(`${type}/${key} has counted ${n}`);
   }));
   return performance.now() - sinceMs;

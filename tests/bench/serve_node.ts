@@ -57,10 +57,12 @@ createServer(async (request, response) => {
     if (kind === "bare") {
       const text = textOf(Number(count));
       for (const reader of readers.get(key)!) reader.write(text);
-    } else {await node.actor("counter", key).ask({
+    } else {
+      await node.actor("counter", key).ask({
         type: "set",
         count: Number(count),
-      });}
+      });
+    }
     response.end();
   } else if (kind !== "bare") api.listener(request, response);
   else {

@@ -144,15 +144,18 @@ async function open(
     return nodeEnd(socket, received);
   }
   let room = Promise.withResolvers<void>();
-  const socket = tcpNetwork.connect({ host, port }, {
-    opened: () => resolve(),
-    received,
-    drained: () => {
-      room.resolve();
-      room = Promise.withResolvers();
+  const socket = tcpNetwork.connect(
+    { host, port },
+    {
+      opened: () => resolve(),
+      received,
+      drained: () => {
+        room.resolve();
+        room = Promise.withResolvers();
+      },
+      closed: (failure) => assert.equal(failure, undefined),
     },
-    closed: (failure) => assert.equal(failure, undefined),
-  });
+  );
   await promise;
   let isFull = false;
   return {
@@ -228,15 +231,18 @@ function serve(kind: Kind, role: string): void {
   };
   const print = (port: number) => console.log(port);
   if (kind === "port") {
-    tcpNetwork.listen({ address: host, port: 0 }, {
-      listening: ({ port }) => print(port),
-      failed: ({ message }) => assert.fail(message),
-      accepted: (socket) => ({
-        received: serving(() => socket),
-        drained() {},
-        closed() {},
-      }),
-    });
+    tcpNetwork.listen(
+      { address: host, port: 0 },
+      {
+        listening: ({ port }) => print(port),
+        failed: ({ message }) => assert.fail(message),
+        accepted: (socket) => ({
+          received: serving(() => socket),
+          drained() {},
+          closed() {},
+        }),
+      },
+    );
   } else if (kind === "node:net") {
     const server = createServer({ noDelay: true }, (socket) => {
       const end: End = nodeEnd(socket, serving(() => end));

@@ -26,9 +26,10 @@ const line = createMachine({
   initial: names[0]!,
   states: Object.fromEntries(names.map((name, at) => [name, {
     on: {
-      next: [{ guard: "isStuck", target: name, reenter: true }, {
-        target: names[(at + 1) % names.length]!,
-      }],
+      next: [
+        { guard: "isStuck", target: name, reenter: true },
+        { target: names[(at + 1) % names.length]! },
+      ],
     },
   }])),
 });

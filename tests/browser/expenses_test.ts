@@ -92,10 +92,11 @@ Deno.test({
   };
   const markup = "<img src=x onerror=fail()> & <i>tea</i>";
   for (
-    const [purpose, amount] of [[markup, "4.35"], ["Hotel", "240"], [
-      "Train",
-      "89.90",
-    ]] as const
+    const [purpose, amount] of [
+      [markup, "4.35"],
+      ["Hotel", "240"],
+      ["Train", "89.90"],
+    ] as const
   ) {
     await ann.getByLabel("Purpose").fill(purpose);
     await ann.getByLabel("Amount").fill(amount);

@@ -178,41 +178,47 @@ Deno.test({
     ...world.clock,
     wallMs: (atMs?: number) => world.clock.wallMs(atMs) - 300_000,
   };
-  await using west = await startNode({
-    ...together,
-    name,
-    topologies: {},
-    warnings: false,
-    durable: { store: new MemoryStore(), lease_ms: patiently.timeoutMs },
-  }, { ...world, clock });
-  await shown.node.connect(name);
-  const lot = createMachine({
-    context: { bids: [] as string[], openMs: 0 },
-    initial: "missing",
-    on: { fall: { actions: () => assert.fail("no such lot") } },
-    states: {
-      missing: {
-        on: {
-          list: {
-            target: "open",
-            actions: assign(({ event }) => ({
-              bids: ["ann"],
-              openMs: event.ms,
-            })),
-          },
-        },
-      },
-      open: {
-        after: {
-          closing: {
-            guard: ({ context }) => context.bids.length > 0,
-            target: "sold",
-          },
-        },
-      },
-      sold: {},
+  await using west = await startNode(
+    {
+      ...together,
+      name,
+      topologies: {},
+      warnings: false,
+      durable: { store: new MemoryStore(), lease_ms: patiently.timeoutMs },
     },
-  }, { delays: { closing: ({ context }) => context.openMs } });
+    { ...world, clock },
+  );
+  await shown.node.connect(name);
+  const lot = createMachine(
+    {
+      context: { bids: [] as string[], openMs: 0 },
+      initial: "missing",
+      on: { fall: { actions: () => assert.fail("no such lot") } },
+      states: {
+        missing: {
+          on: {
+            list: {
+              target: "open",
+              actions: assign(({ event }) => ({
+                bids: ["ann"],
+                openMs: event.ms,
+              })),
+            },
+          },
+        },
+        open: {
+          after: {
+            closing: {
+              guard: ({ context }) => context.bids.length > 0,
+              target: "sold",
+            },
+          },
+        },
+        sold: {},
+      },
+    },
+    { delays: { closing: ({ context }) => context.openMs } },
+  );
   west.host("lot", lot, { store: { everyMs: 100 }, idleMs: 100 });
   west.host("bad", lot, { store: false });
   await west.actor("lot", "lamp").ask({ type: "list", ms: 290_000 }, patiently);

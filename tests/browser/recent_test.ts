@@ -262,30 +262,36 @@ Deno.test(
 );
 
 /** Its chart is too high for the pane, and `run` passes through the first half of it. */
-const line = createMachine({
-  id: "line",
-  context: { owner: "nobody" },
-  initial: "idle",
-  states: {
-    idle: {
-      on: {
-        run: [{ guard: "isBroken", target: "s0" }, {
-          target: "s1",
-          actions: [
-            assign({ owner: markup }),
-            sendTo(({ self }) => nodeOf(self).actor("lamp").ref, {
-              type: "press",
-            }),
+const line = createMachine(
+  {
+    id: "line",
+    context: { owner: "nobody" },
+    initial: "idle",
+    states: {
+      idle: {
+        on: {
+          run: [
+            { guard: "isBroken", target: "s0" },
+            {
+              target: "s1",
+              actions: [
+                assign({ owner: markup }),
+                sendTo(({ self }) => nodeOf(self).actor("lamp").ref, {
+                  type: "press",
+                }),
+              ],
+            },
           ],
-        }],
+        },
       },
+      ...Object.fromEntries(Array.from({ length: 16 }, (_, n) => {
+        const next = `s${(n + 1) % 16}`;
+        return [`s${n}`, n < 7 ? { always: next } : { on: { next } }];
+      })),
     },
-    ...Object.fromEntries(Array.from({ length: 16 }, (_, n) => {
-      const next = `s${(n + 1) % 16}`;
-      return [`s${n}`, n < 7 ? { always: next } : { on: { next } }];
-    })),
   },
-}, { guards: { isBroken: () => false } });
+  { guards: { isBroken: () => false } },
+);
 
 Deno.test({ name: "the details of a recent event", ignore }, async (test) => {
   await using shown = await startInspectedNode({

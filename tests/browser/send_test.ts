@@ -56,13 +56,16 @@ const order = setup({
   states: {
     open: {
       on: {
-        pay: [{
-          guard: "isEnough",
-          target: "paying",
-          actions: assign({
-            payment: ({ event }) => JSON.parse(JSON.stringify(event)),
-          }),
-        }, { target: "open" }],
+        pay: [
+          {
+            guard: "isEnough",
+            target: "paying",
+            actions: assign({
+              payment: ({ event }) => JSON.parse(JSON.stringify(event)),
+            }),
+          },
+          { target: "open" },
+        ],
         price: { actions: reply(() => ++answers) },
         quote: { actions: ({ event }) => event.reply(500) },
       },

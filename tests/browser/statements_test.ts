@@ -130,10 +130,16 @@ Deno.test({
   const charge = fromPromise(() =>
     isDown ? Promise.reject(new Error("The bank is down")) : Promise.resolve()
   );
-  const machine = machineOf({
-    initial: "paying",
-    states: { paying: { invoke: { src: "charge", onDone: "paid" } }, paid: {} },
-  }, { charge });
+  const machine = machineOf(
+    {
+      initial: "paying",
+      states: {
+        paying: { invoke: { src: "charge", onDone: "paid" } },
+        paid: {},
+      },
+    },
+    { charge },
+  );
   shown.node.host("slow", machine, {
     work: { charge: { attempts: 9, pauseMs: 600_000 } },
   });

@@ -96,8 +96,8 @@ async function startSite(made: AsyncDisposableStack) {
   const nginx = (location: string, to: number, port = freePort()): number => {
     blocks.push(`server {
       listen 127.0.0.1:${port}; ${
-      location.replace("http://replicas", originOf(to))
-    }
+        location.replace("http://replicas", originOf(to))
+      }
       location / { proxy_pass ${originOf(to)}; }
     }`);
     return port;
@@ -146,10 +146,10 @@ async function visit(
       playsOn: (transport: Transport) =>
         eventually(async () => {
           const { path, isInOrder } = await act("play");
-          assert.deepEqual({ path, isInOrder }, {
-            path: paths[transport],
-            isInOrder: true,
-          });
+          assert.deepEqual(
+            { path, isInOrder },
+            { path: paths[transport], isInOrder: true },
+          );
         }),
     };
   }
@@ -279,9 +279,10 @@ async function visit(
     "a page stays connected, and uses batches, if a proxy blocks the socket",
     async () => {
       await blocked.playsOn("batches");
-      assert.deepEqual(await blocked.states(), [{ status: "connecting" }, {
-        status: "connected",
-      }]);
+      assert.deepEqual(await blocked.states(), [
+        { status: "connecting" },
+        { status: "connected" },
+      ]);
     },
   );
   // By now, the server has dropped pages whose silence began later.

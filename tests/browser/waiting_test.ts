@@ -104,10 +104,11 @@ Deno.test({
         box.locator("svg").getAttribute("viewBox");
       const wide = await shapeOf();
       for (
-        const [width, height] of [[1_920, 1_080], [390, 844], [
-          844,
-          390,
-        ]] as const
+        const [width, height] of [
+          [1_920, 1_080],
+          [390, 844],
+          [844, 390],
+        ] as const
       ) {
         await resize(page, width, height);
         // On a narrow screen, a worker lays the chart out again.

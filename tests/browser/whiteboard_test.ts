@@ -79,9 +79,12 @@ Deno.test({
   await t.step("a finger drags it", async () => {
     const input = await two.context().newCDPSession(two);
     for (
-      const [type, y] of [["Start", 210], ["Move", 240], ["Move", 260], [
-        "End",
-      ]] as const
+      const [type, y] of [
+        ["Start", 210],
+        ["Move", 240],
+        ["Move", 260],
+        ["End"],
+      ] as const
     ) {
       await input.send("Input.dispatchTouchEvent", {
         type: `touch${type}`,

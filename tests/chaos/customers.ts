@@ -163,9 +163,10 @@ export class Customers {
       await transaction.connect();
       await transaction.query("BEGIN");
       await transaction.query("INSERT INTO committed VALUES ($1)", [id]);
-      await this.#account(account).enqueue({ type: "note", id }, {
-        transaction,
-      });
+      await this.#account(account).enqueue(
+        { type: "note", id },
+        { transaction },
+      );
       await sleep(random.int(300));
       await transaction.query(random.next() < 0.3 ? "ROLLBACK" : "COMMIT");
     } finally {

@@ -117,12 +117,15 @@ function check(history: History): void {
     event.reason !== "timeout"
   );
   assert.deepEqual(dropped, []);
-  assert.deepEqual([
-    ...checkEvents(history),
-    ...checkTransfers(history),
-    ...checkSubscribers(history),
-    ...checkRepeats(runs),
-  ], []);
+  assert.deepEqual(
+    [
+      ...checkEvents(history),
+      ...checkTransfers(history),
+      ...checkSubscribers(history),
+      ...checkRepeats(runs),
+    ],
+    [],
+  );
   const { concurrency, perKey } = peaksOf(runs);
   assert(concurrency <= limits.concurrency && perKey <= limits.perKey);
 

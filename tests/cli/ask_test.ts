@@ -66,9 +66,13 @@ Deno.test("a missing actor ends the command with 1, invalid JSON with 2", async 
 });
 
 Deno.test("with --key and --id, a durable actor gets the event once", async () => {
-  const world = await RestWorld.start(undefined, undefined, undefined, {}, {
-    durable: { store: new MemoryStore() },
-  });
+  const world = await RestWorld.start(
+    undefined,
+    undefined,
+    undefined,
+    {},
+    { durable: { store: new MemoryStore() } },
+  );
   world.node.host("account", account);
   const key = ["--key", "a&b=+ é"];
   const send = [
@@ -175,10 +179,13 @@ Deno.test("chart and actors take the names that the inspector shows", async () =
 
 /** A node that has a counter of each kind. */
 async function hosting(more: NodeSettings = {}): Promise<RestWorld> {
-  const world = await RestWorld.start(undefined, undefined, undefined, {}, {
-    durable: { store: new MemoryStore() },
-    ...more,
-  });
+  const world = await RestWorld.start(
+    undefined,
+    undefined,
+    undefined,
+    {},
+    { durable: { store: new MemoryStore() }, ...more },
+  );
   world.node.spawn("counter", counter);
   world.node.host("room", counter, { store: false });
   world.node.host("order", counter);

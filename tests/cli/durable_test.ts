@@ -121,10 +121,10 @@ Deno.test("durable list prints pages that fit a terminal", async () => {
     "order/10",
   ]);
   const wrong = await store.run("list", "--status", "dead");
-  assert.deepEqual([wrong.code, wrong.err], [
-    2,
-    'error: Unknown status "dead". Use active, done or parked',
-  ]);
+  assert.deepEqual(
+    [wrong.code, wrong.err],
+    [2, 'error: Unknown status "dead". Use active, done or parked'],
+  );
 });
 
 Deno.test("durable list shows the postponed events and owed replies of actors that only wait for an event", async () => {
@@ -163,10 +163,10 @@ Deno.test("durable counts and history show what happened", async () => {
   assert.match(out[12]!, /^3 +\S+Z +paying +\{"type":"PAY"\}$/);
   assert.match(out[14]!, /^1 +\S+Z +open +\{"type":"xstate.init"\}$/);
   const unknown = await store.run("history", "order/1");
-  assert.deepEqual([unknown.code, unknown.err], [
-    1,
-    "error: order/1 has no history",
-  ]);
+  assert.deepEqual(
+    [unknown.code, unknown.err],
+    [1, "error: order/1 has no history"],
+  );
 });
 
 Deno.test("durable why explains a pause after crashes, and retry ends it", async () => {
@@ -217,11 +217,10 @@ for (const status of ["active", "parked"] as const) {
 Deno.test("durable retry lets parked actors continue, and delete deletes those that aren't too busy", async () => {
   await using store = await storeFile();
   const one = await store.run("retry", "order/10", "order/11");
-  assert.deepEqual([one.code, one.out, one.err], [
-    1,
-    ["1 of 2 actors"],
-    "error: order/10 is not parked",
-  ]);
+  assert.deepEqual(
+    [one.code, one.out, one.err],
+    [1, ["1 of 2 actors"], "error: order/10 is not parked"],
+  );
   const all = await store.run("retry", "--all", "order", "--json");
   assert.deepEqual([all.code, all.out], [0, ['["order/12"]']]);
   const { out } = await store.run("list", "order", "--state", "paying");
@@ -231,18 +230,17 @@ Deno.test("durable retry lets parked actors continue, and delete deletes those t
   );
 
   const busy = await whileBusy(() => store.run("delete", "order/11"));
-  assert.deepEqual([busy.code, busy.out, busy.err], [
-    1,
-    ["0 of 1 actors"],
-    "error: order/11 is too busy. Try again",
-  ]);
+  assert.deepEqual(
+    [busy.code, busy.out, busy.err],
+    [1, ["0 of 1 actors"], "error: order/11 is too busy. Try again"],
+  );
   const deleted = await store.run("delete", "order/11", "order/12");
   assert.deepEqual([deleted.code, deleted.out], [0, ["2 of 2 actors"]]);
   const again = await store.run("delete", "order/11");
-  assert.deepEqual([again.code, again.err], [
-    1,
-    "error: order/11 doesn't exist",
-  ]);
+  assert.deepEqual(
+    [again.code, again.err],
+    [1, "error: order/11 doesn't exist"],
+  );
   assert.equal((await store.run("retry")).code, 2);
 });
 
@@ -396,13 +394,16 @@ Deno.test("durable check lists what actors will start, and --wake makes them due
     return (await opened.due(Date.now(), 99)).map(({ id }) => id);
   };
   const { code, out } = await store.run("check", module);
-  assert.deepEqual([code, ...out.slice(0, 4)], [
-    0,
-    "cart: 1 fit",
-    "cart: these continue when they are loaded. After you deploy, run this with --wake",
-    '  The new delay "5000" of "cart" starts',
-    "    1: cart/1",
-  ]);
+  assert.deepEqual(
+    [code, ...out.slice(0, 4)],
+    [
+      0,
+      "cart: 1 fit",
+      "cart: these continue when they are loaded. After you deploy, run this with --wake",
+      '  The new delay "5000" of "cart" starts',
+      "    1: cart/1",
+    ],
+  );
   assert.deepEqual(await due(), []);
   assert.equal((await store.run("check", module, "--wake")).code, 0);
   assert.deepEqual(await due(), ["cart/1"]);
@@ -433,10 +434,10 @@ export const order = createMachine({ initial: "new", states: { new: {} } });`,
   const { out } = await store.run("why", "order/10", module, "--json");
   assert.equal(JSON.parse(out.join("")).for, "version");
   const other = await store.run("why", "cart/1", module);
-  assert.deepEqual([other.code, other.err], [
-    2,
-    `error: ${module} has no machine for cart`,
-  ]);
+  assert.deepEqual(
+    [other.code, other.err],
+    [2, `error: ${module} has no machine for cart`],
+  );
   assert.equal((await store.run("why", "order/99")).code, 1);
   assert.equal((await store.run("why", "order")).code, 2);
 });
@@ -487,10 +488,12 @@ Deno.test("the caller of a parked actor gets the password in its error, and the 
   await assert.rejects(ask, /parked: .*hunter2/);
   await using store = await fileOf(world);
   for (
-    const words of [["list"], ["list", "--json"], ["history", "job/1"], [
-      "why",
-      "job/1",
-    ]]
+    const words of [
+      ["list"],
+      ["list", "--json"],
+      ["history", "job/1"],
+      ["why", "job/1"],
+    ]
   ) {
     const text = (await store.run(...words)).out.join("\n");
     assert.match(text, /app:\*\*\*@queue/);

@@ -79,9 +79,10 @@ Deno.test("a password may contain colons", async () => {
 });
 
 Deno.test("null in the settings turns a user off", async () => {
-  const { settings, notices } = await httpOf({}, {
-    given: { rest_user: null, superuser: null, read_token: null },
-  });
+  const { settings, notices } = await httpOf(
+    {},
+    { given: { rest_user: null, superuser: null, read_token: null } },
+  );
   assert.deepEqual(notices, []);
   assert.equal(settings!.rest_user, null);
 });
@@ -120,9 +121,10 @@ Deno.test("host names from the options and the file are combined", async () => {
 
 Deno.test("trusted proxies from the options and the file are combined", async () => {
   const given = { trusted_proxies: ["10.0.0.0/8"] };
-  const { settings } = await httpOf({ ...users, trustedProxy: ["::1"] }, {
-    given,
-  });
+  const { settings } = await httpOf(
+    { ...users, trustedProxy: ["::1"] },
+    { given },
+  );
   const { trusted_proxies } = resolveSettings({ http: settings! }).http!;
   assert.deepEqual(trusted_proxies, ["10.0.0.0/8", "::1"]);
   const wrong = [

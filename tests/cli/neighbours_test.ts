@@ -127,7 +127,7 @@ Deno.test("a neighbour hides neither other refusals nor those of other topologie
   const line = tidyLines();
   const isPrinted = (topology: string, reason: string) =>
     line({ type: "datagrams_refused", atMs: 0, count: 1, topology, reason }) !==
-      "";
+    "";
   assert(isPrinted("a", "wrong_secret"));
   assert(!isPrinted("a", "not_heartbeat"));
   assert(isPrinted("b", "wrong_secret"));

@@ -85,11 +85,10 @@ Deno.test("top --seconds catches a rare block, although that resets connections"
   const first = rows.find((row: { node: string }) =>
     row.node === shop.host.name
   );
-  assert.deepEqual([first.actors, first.event, first.longestMs], [
-    "cart/9",
-    "check",
-    3_000,
-  ]);
+  assert.deepEqual(
+    [first.actors, first.event, first.longestMs],
+    ["cart/9", "check", 3_000],
+  );
   assert.equal(Math.round(nodes[1].measuredMs / 1_000), 34);
 });
 

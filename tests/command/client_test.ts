@@ -124,11 +124,10 @@ Deno.test(
     });
 
     for (
-      const args of [["subscribe", "office", "tick"], [
-        "actors",
-        "--watch",
-        "--json",
-      ]]
+      const args of [
+        ["subscribe", "office", "tick"],
+        ["actors", "--watch", "--json"],
+      ]
     ) {
       await test.step(`${args[0]} ends when its pipe closes`, async () => {
         const child = spawn(...args, ...where);

@@ -92,10 +92,10 @@ Deno.test("check refuses the placeholder of a secret", async () => {
   await withFile(
     '{"distribution": {\n"cookie": "${COOKIE}"}}',
     async (path) => {
-      const { code, err } = await ran([`--allow-read=${path}`], [
-        "check",
-        path,
-      ]);
+      const { code, err } = await ran(
+        [`--allow-read=${path}`],
+        ["check", path],
+      );
       assert.equal(code, 1);
       assert.match(err, /^\S+:2:1 distribution.cookie: this is a placeholder/);
     },
@@ -133,10 +133,10 @@ Deno.test("check refuses a short cookie only where a node would", async () => {
     const distribution = { cookie, ...more };
     const text = JSON.stringify({ ...settings, distribution });
     await withFile(text, async (path) => {
-      const { code, err } = await ran([`--allow-read=${path}`], [
-        "check",
-        path,
-      ]);
+      const { code, err } = await ran(
+        [`--allow-read=${path}`],
+        ["check", path],
+      );
       assert.equal(code, advice ? 1 : 0, text);
       if (!advice) return;
       assert.match(err, /:1:\d+ distribution.cookie: it has 3 characters/);
@@ -202,10 +202,10 @@ Deno.test("options that belong in the settings file are usage errors", async () 
     for (
       const more of [["--name", "b@host"], ["--port", "1"], ["--no-gossip"]]
     ) {
-      const { code, err } = await ran([`--allow-read=${path}`], [
-        ...config,
-        ...more,
-      ]);
+      const { code, err } = await ran(
+        [`--allow-read=${path}`],
+        [...config, ...more],
+      );
       assert.equal(code, 2);
       assert.match(err, /can't be used with --config/);
     }
@@ -286,10 +286,10 @@ Deno.test("a reload applies and reports a new password in @FILE, and keeps it if
     (path) =>
       withFile("root:old\n", async (user) => {
         const port = freePort();
-        await using child = spawn([
-          "--allow-net",
-          `--allow-read=${path},${user}`,
-        ], ["--config", path, "--http", `${port}`, "--superuser", `@${user}`]);
+        await using child = spawn(
+          ["--allow-net", `--allow-read=${path},${user}`],
+          ["--config", path, "--http", `${port}`, "--superuser", `@${user}`],
+        );
         const out = textLines(child.stdout), err = textLines(child.stderr);
         const next = async (
           lines: typeof out,

@@ -15,13 +15,16 @@ function orderWith(key: string): Program {
     initial: "new",
     states: { new: { after: { 1_000: "old" } }, old: {} },
   });
-  const order = createMachine({
-    initial: "open",
-    states: {
-      open: { on: { pay: "paid" } },
-      paid: { entry: spawnChild("child") },
+  const order = createMachine(
+    {
+      initial: "open",
+      states: {
+        open: { on: { pay: "paid" } },
+        paid: { entry: spawnChild("child") },
+      },
     },
-  }, { actors: { child } });
+    { actors: { child } },
+  );
   return async (start: StartCluster) => {
     const cluster = await start({
       async a({ world }) {

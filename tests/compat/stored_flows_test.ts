@@ -148,10 +148,10 @@ async function checkLogs(t: Deno.TestContext, node: Port): Promise<void> {
   await t.step(
     "logs have their entries, and new ones follow them",
     async () => {
-      assert.deepEqual(await read("whole", "latest"), [[2, unusual], [
-        3,
-        "three",
-      ]]);
+      assert.deepEqual(await read("whole", "latest"), [
+        [2, unusual],
+        [3, "three"],
+      ]);
       const following = radio("whole").log("notes").follow({ after: 2 });
       assert.equal((await following.next()).value!.value, "three");
       await radio("whole").ask({ type: "note", value: "four" }, patient);
@@ -163,10 +163,10 @@ async function checkLogs(t: Deno.TestContext, node: Port): Promise<void> {
         [3, "three"],
         [4, "four"],
       ]);
-      assert.deepEqual(await read("whole", "latest"), [[3, "three"], [
-        4,
-        "four",
-      ]]);
+      assert.deepEqual(await read("whole", "latest"), [
+        [3, "three"],
+        [4, "four"],
+      ]);
     },
   );
 

@@ -166,10 +166,10 @@ async function checkTill(node: Office, hasDigests: boolean): Promise<void> {
   const till = node.actor("till", "1");
   const pay = (id: string) => till.ask({ type: "pay" }, { id, ...patient });
   const buy = (id: string, receipt: string) =>
-    till.ask({ type: "buy", receipt: hasDigests ? receipt : "again" }, {
-      id,
-      ...patient,
-    });
+    till.ask(
+      { type: "buy", receipt: hasDigests ? receipt : "again" },
+      { id, ...patient },
+    );
 
   // These displace the ordinary receipts, so that only `keepIdsMs` protects the stored ids.
   const roundCount = 8, roundSize = 50;

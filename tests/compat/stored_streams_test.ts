@@ -60,10 +60,10 @@ testDatabases("stored/streams", async (t, source, before) => {
       await idle(key);
       assert.deepEqual(await follow(key), [`new ${key}`, "returns"]);
     }
-    assert.deepEqual(runs.sort(), [["cut", before.cut], [
-      "parked",
-      before.parked,
-    ]]);
+    assert.deepEqual(runs.sort(), [
+      ["cut", before.cut],
+      ["parked", before.parked],
+    ]);
   });
 
   await t.step("a new run replaces one that has ended", async () => {

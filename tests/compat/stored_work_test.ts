@@ -30,11 +30,10 @@ testDatabases("stored/work", async (t, source, before, hasDigests) => {
         // The dispatcher has been at the rates when it starts this one.
         await node.actor("ratedByKey", "b1").create("ratedByKey b1");
         await expectJobs(node, "ratedByKey", "ground", ["a1", "b1"]);
-        assert.deepEqual([
-          runs.of("rated"),
-          runs.of("ratedByKey"),
-          runs.of("retried"),
-        ], [[], ["b1"], []]);
+        assert.deepEqual(
+          [runs.of("rated"), runs.of("ratedByKey"), runs.of("retried")],
+          [[], ["b1"], []],
+        );
       },
     );
   }
@@ -212,10 +211,10 @@ async function checkDaysLater(
   await t.step("days later, rates let the next in line start", async () => {
     await expectJobs(node, "rated", "ground", ["a1", "a2", "a4", "a5"]);
     await expectJobs(node, "ratedByKey", "ground", ["a1", "a2", "b1"]);
-    assert.deepEqual([runs.of("rated"), runs.of("ratedByKey")], [["a4", "a5"], [
-      "a2",
-      "b1",
-    ]]);
+    assert.deepEqual(
+      [runs.of("rated"), runs.of("ratedByKey")],
+      [["a4", "a5"], ["a2", "b1"]],
+    );
   });
 
   await t.step(

@@ -97,12 +97,13 @@ const session = createMachine({
 
 type Call = (node: Node, key: string) => Promise<unknown>;
 
-const asking = (
-  type: string,
-  event: { type: string; ms?: number },
-  sharedKey?: string,
-): Call =>
-(node, key) => node.actor(type, sharedKey ?? key).ask(event);
+const asking =
+  (
+    type: string,
+    event: { type: string; ms?: number },
+    sharedKey?: string,
+  ): Call =>
+  (node, key) => node.actor(type, sharedKey ?? key).ask(event);
 
 /** What each request does. */
 const uses: readonly (readonly [what: string, call: Call])[] = [

@@ -29,16 +29,19 @@ for (const [way, cause, end] of ways) {
     );
     a.node.host(
       "slow",
-      createMachine({
-        initial: "working",
-        states: {
-          working: {
-            invoke: { src: "work", onError: "over" },
-            on: { cancel: "over" },
+      createMachine(
+        {
+          initial: "working",
+          states: {
+            working: {
+              invoke: { src: "work", onError: "over" },
+              on: { cancel: "over" },
+            },
+            over: {},
           },
-          over: {},
         },
-      }, { actors: { work } }),
+        { actors: { work } },
+      ),
       { work: { work: { timeoutMs: 100_000 } } },
     );
     await fleet.sim.settle(job(a).create());

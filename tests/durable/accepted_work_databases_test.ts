@@ -154,10 +154,13 @@ for (const [what, race] of Object.entries(races)) {
           await step("ship", () => parcels++);
         });
         const invoke = { src: "src", onDone: "shipped", onError: "refunded" };
-        return createMachine({
-          initial: "shipping",
-          states: { shipping: { invoke }, shipped: {}, refunded: {} },
-        }, { actors: { src } });
+        return createMachine(
+          {
+            initial: "shipping",
+            states: { shipping: { invoke }, shipped: {}, refunded: {} },
+          },
+          { actors: { src } },
+        );
       };
       const { node } = await alone(cluster, machine(false));
       await cluster.settle(node.actor(name, "1").create());
@@ -296,32 +299,35 @@ test(
     const charge = fromPromise(() => Promise.resolve(ran.push("charge")));
     const { actor } = await alone(
       cluster,
-      createMachine({
-        context: { link: null as Link | null },
-        initial: "open",
-        states: {
-          open: {
-            invoke: { id: "feed", src: "feed" },
-            on: {
-              link: { actions: assign({ link: () => new Link() }) },
-              tell: { actions: sendTo("feed", { type: "news" }) },
-              pay: {
-                target: "paying",
-                actions: [
-                  assign({
-                    link: ({ context, event }) =>
-                      event.mends ? null : context.link,
-                  }),
-                  () => ran.push("mail"),
-                  ({ event }) => event.reply("paid"),
-                ],
+      createMachine(
+        {
+          context: { link: null as Link | null },
+          initial: "open",
+          states: {
+            open: {
+              invoke: { id: "feed", src: "feed" },
+              on: {
+                link: { actions: assign({ link: () => new Link() }) },
+                tell: { actions: sendTo("feed", { type: "news" }) },
+                pay: {
+                  target: "paying",
+                  actions: [
+                    assign({
+                      link: ({ context, event }) =>
+                        event.mends ? null : context.link,
+                    }),
+                    () => ran.push("mail"),
+                    ({ event }) => event.reply("paid"),
+                  ],
+                },
               },
             },
+            paying: { invoke: { src: "charge", onDone: "paid" } },
+            paid: {},
           },
-          paying: { invoke: { src: "charge", onDone: "paid" } },
-          paid: {},
         },
-      }, { actors: { feed, charge } }),
+        { actors: { feed, charge } },
+      ),
     );
     await cluster.settle(actor.ask({ type: "link" }));
     await cluster.advance(1_000);

@@ -134,9 +134,10 @@ export class Bank implements AsyncDisposable {
       await this.sim.settle(Promise.all(Array.from(
         { length: 50 },
         (_, n) =>
-          account.ask({ type: "deposit", cents: 0 }, {
-            id: `${name} ${round} ${n}`,
-          }),
+          account.ask(
+            { type: "deposit", cents: 0 },
+            { id: `${name} ${round} ${n}` },
+          ),
       )));
     }
   }

@@ -311,9 +311,10 @@ Deno.test("the command names a descendant that is too busy, and continues there 
           : call(),
     );
   const { left } = await deleteTree(losing(Infinity), "root/1");
-  assert.deepEqual([left, await ids()], [[{ id: busy, reason: "busy" }], [
-    busy,
-  ]]);
+  assert.deepEqual(
+    [left, await ids()],
+    [[{ id: busy, reason: "busy" }], [busy]],
+  );
   assert.deepEqual(await deleteTree(losing(20), "root/1"), {
     count: 1,
     left: [],
@@ -551,10 +552,10 @@ Deno.test("host refuses to wait for snapshots that a durable child doesn't send"
     [{ on: { go: { actions: "watch" } } }, { child }, /syncSnapshot/],
     [{ on }, { child }],
     [{ on }, { child, plain }],
-    [{ invoke: [{ src: "plain", onSnapshot }, { src: "child" }] }, {
-      child,
-      plain,
-    }],
+    [
+      { invoke: [{ src: "plain", onSnapshot }, { src: "child" }] },
+      { child, plain },
+    ],
   ];
   for (const [at, [config, actors, expected]] of machines.entries()) {
     const parts = { actors, actions: { watch } };

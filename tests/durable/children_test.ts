@@ -161,9 +161,11 @@ for (const how of ["leaving the state", "deleting the parent", "the command"]) {
     if (how === "leaving the state") await ask("cancel");
     else if (how === "deleting the parent") {
       await fleet.sim.settle(parent.delete());
-    } else {await fleet.store.append([
+    } else {
+      await fleet.store.append([
         deletionOf("boss/1", (await fleet.store.load("boss/1"))!, ""),
-      ]);}
+      ]);
+    }
     await fleet.pass(8_000);
     const late = handle(ids[0]!);
     await assert.rejects(fleet.sim.settle(late.ask({ type: "add" })), {
@@ -174,10 +176,10 @@ for (const how of ["leaving the state", "deleting the parent", "the command"]) {
     });
     await late.enqueue({ type: "add", n: 1 });
     await fleet.pass(3_000);
-    assert.deepEqual([await workers(), await fleet.store.due(Infinity, 9)], [
-      [],
-      [],
-    ]);
+    assert.deepEqual(
+      [await workers(), await fleet.store.due(Infinity, 9)],
+      [[], []],
+    );
     await ask("start");
     assert.ok(!ids.includes((await workers())[0]!));
   });
@@ -191,11 +193,10 @@ Deno.test("a child that is deleted, or can't start, reaches onError", async () =
   await fleet.pass(3_000);
   await ask("start", { input: { sum: null } });
   const [deleted, broken, ...more] = await logged();
-  assert.deepEqual([deleted, more, await workers()], [
-    `${id} was deleted`,
-    [],
-    [],
-  ]);
+  assert.deepEqual(
+    [deleted, more, await workers()],
+    [`${id} was deleted`, [], []],
+  );
   assert.match(broken, /valueOf/);
 });
 
@@ -227,9 +228,12 @@ Deno.test("signals that wait don't keep other events from their inboxes", async 
   const { bookkeeping } = parseRecord(
     (await fleet.store.load("boss/1"))!.state,
   );
-  assert.deepEqual([bookkeeping.outbox.length, bookkeeping.inboxTypes], [1, [
-    "worker",
-  ]]);
+  assert.deepEqual(
+    [bookkeeping.outbox.length, bookkeeping.inboxTypes],
+    [1, [
+      "worker",
+    ]],
+  );
 });
 
 Deno.test("an output outlasts an onDone that throws, and arrives once after a retry", async () => {
@@ -325,14 +329,17 @@ Deno.test("a parent can have 500 children, and they go when it finishes", async 
     });
   a.node.host(
     "fan",
-    createMachine({
-      entry: more(500),
-      initial: "open",
-      states: {
-        open: { on: { more: { actions: more(1) }, end: "done" } },
-        done: { type: "final" },
+    createMachine(
+      {
+        entry: more(500),
+        initial: "open",
+        states: {
+          open: { on: { more: { actions: more(1) }, end: "done" } },
+          done: { type: "final" },
+        },
       },
-    }, { actors: { worker: fromDurable("worker") } }),
+      { actors: { worker: fromDurable("worker") } },
+    ),
     { deleteDoneAfterMs: 0 },
   );
   const fan = a.node.actor("fan", "1");
@@ -369,9 +376,11 @@ Deno.test("refTo reaches a durable actor from hosted and spawned machines, also 
     on: {
       now: { actions: sendTo(refTo("counter", "c"), { type: "add" }) },
       later: {
-        actions: sendTo(({ context }) => context.to, { type: "add" }, {
-          delay: 60_000,
-        }),
+        actions: sendTo(
+          ({ context }) => context.to,
+          { type: "add" },
+          { delay: 60_000 },
+        ),
       },
     },
   });

@@ -166,8 +166,8 @@ Deno.test("the indexer reads the record of a filled field once, and ends with it
   await indexer.continue();
   const { reads } = world;
   await indexer.continue();
-  assert.deepEqual([await indexer.isFilled("m", "a"), world.reads], [
-    true,
-    reads,
-  ]);
+  assert.deepEqual(
+    [await indexer.isFilled("m", "a"), world.reads],
+    [true, reads],
+  );
 });

@@ -41,9 +41,10 @@ class CrashLoop {
     };
     const store = mortalStore(this.store, () => this.deaths < life);
     this.node = await this.sim.settle(
-      runNode({ topologies: {}, warnings: false, durable: { store } }, {
-        world,
-      }),
+      runNode(
+        { topologies: {}, warnings: false, durable: { store } },
+        { world },
+      ),
     );
     const listen = fromCallback<{ type: string }, string>(({ input: key }) => {
       this.running.add(key);

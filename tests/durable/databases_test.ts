@@ -87,9 +87,10 @@ async function movesRenamedWork(store: string): Promise<void> {
   const deploy = (src: string, count: number): Promise<Node> =>
     host(
       store,
-      createMachine({ id: "job", version: src, invoke: { id: "it", src } }, {
-        actors: { [src]: work },
-      }),
+      createMachine(
+        { id: "job", version: src, invoke: { id: "it", src } },
+        { actors: { [src]: work } },
+      ),
       {
         work: { [src]: { rate: { count, perMs: 3_600_000 } } },
         migrate: (stored) => ({
@@ -109,12 +110,15 @@ async function movesRenamedWork(store: string): Promise<void> {
 }
 
 async function holdsOddDelays(store: string): Promise<void> {
-  const timer = createMachine({
-    id: "timer",
-    context: ({ input }) => ({ ms: Number(input) }),
-    initial: "set",
-    states: { set: { after: { odd: "over" } }, over: { type: "final" } },
-  }, { delays: { odd: ({ context }) => context.ms } });
+  const timer = createMachine(
+    {
+      id: "timer",
+      context: ({ input }) => ({ ms: Number(input) }),
+      initial: "set",
+      states: { set: { after: { odd: "over" } }, over: { type: "final" } },
+    },
+    { delays: { odd: ({ context }) => context.ms } },
+  );
   const short = [-Infinity, -5, 0.25, 200.5];
   const long = [2 ** 31, 2 ** 53, 2 ** 63, Number.MAX_VALUE, Infinity];
   await using first = await host(store, timer);

@@ -71,9 +71,10 @@ Deno.test({
     };
     const countAfter = async (text: string) => {
       await idle.query("BEGIN");
-      await actor.enqueue({ type: "keep", text }, {
-        transaction: (...given) => idle.query(...given),
-      });
+      await actor.enqueue(
+        { type: "keep", text },
+        { transaction: (...given) => idle.query(...given) },
+      );
       await idle.query("COMMIT");
       return (await actor.waitFor(({ context }) => context.text === text))
         .context.n;

@@ -27,14 +27,19 @@ for (const service of [new Database(), { ...new Database() }]) {
 
 Deno.test("a child in a context reaches callers with its id, as in XState's own JSON", async () => {
   await using all = new Replicas();
-  const depot = createMachine({
-    context: { vans: [] as unknown[] },
-    on: {
-      hire: {
-        actions: assign({ vans: ({ spawn }) => [spawn("van", { id: "v7" })] }),
+  const depot = createMachine(
+    {
+      context: { vans: [] as unknown[] },
+      on: {
+        hire: {
+          actions: assign({
+            vans: ({ spawn }) => [spawn("van", { id: "v7" })],
+          }),
+        },
       },
     },
-  }, { actors: { van: createMachine({}) } });
+    { actors: { van: createMachine({}) } },
+  );
   const plain = createActor(depot).start(), hire = { type: "hire" };
   plain.send(hire);
   const node = await all.start();

@@ -358,10 +358,10 @@ Deno.test("a recipient keeps nothing of a forgotten actor whose event came throu
   await fleet.delete(node);
   await fleet.later();
   const { state } = (await fleet.store.load("tally/1"))!;
-  assert.deepEqual([await fleet.has(), state.includes("note/a")], [
-    false,
-    false,
-  ]);
+  assert.deepEqual(
+    [await fleet.has(), state.includes("note/a")],
+    [false, false],
+  );
   const key = keyOf({ from: "note/a" });
   assert.deepEqual(await fleet.store.readReceipts!([["tally/1", key]]), [
     undefined,

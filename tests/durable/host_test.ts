@@ -218,10 +218,10 @@ Deno.test("a draining replica passes messages for a free actor on to one that st
   const { world, holder, other } = await setUp();
   await world.settle(other.host.drain());
   await world.settle(other.host.receive(batchOf("listen", { to: "m/2" })));
-  assert.deepEqual([other.host.loaded, holder.host.loaded], [[], [
-    "m/1",
-    "m/2",
-  ]]);
+  assert.deepEqual(
+    [other.host.loaded, holder.host.loaded],
+    [[], ["m/1", "m/2"]],
+  );
 });
 
 Deno.test("a draining replica takes events itself if no other one is left", async () => {

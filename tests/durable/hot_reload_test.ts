@@ -13,22 +13,25 @@ function machineOf(name: string, log: string[], waits = "waiting") {
     log.push(`start ${name}`);
     return () => log.push(`stop ${name}`);
   });
-  return createMachine({
-    id: "hot",
-    invoke: { src: "listen" },
-    on: { who: { actions: reply(() => name as never) } },
-    initial: waits,
-    states: {
-      [waits]: {
-        invoke: {
-          id: "slow",
-          src: "slow",
-          onDone: { target: "over", actions: () => log.push(`done ${name}`) },
+  return createMachine(
+    {
+      id: "hot",
+      invoke: { src: "listen" },
+      on: { who: { actions: reply(() => name as never) } },
+      initial: waits,
+      states: {
+        [waits]: {
+          invoke: {
+            id: "slow",
+            src: "slow",
+            onDone: { target: "over", actions: () => log.push(`done ${name}`) },
+          },
         },
+        over: {},
       },
-      over: {},
     },
-  }, { actors: { slow, listen } });
+    { actors: { slow, listen } },
+  );
 }
 
 let gate = Promise.withResolvers<void>();
@@ -87,9 +90,10 @@ async function limited(count: number) {
   const fleet = new Fleet(), nodes = await fleet.several(count);
   let started = 0, keys = 0;
   const run = fromPromise(() => new Promise(() => void started++));
-  const machine = createMachine({ invoke: { src: "run" } }, {
-    actors: { run },
-  });
+  const machine = createMachine(
+    { invoke: { src: "run" } },
+    { actors: { run } },
+  );
   const replace = (at: number, concurrency: number | undefined): void => {
     const work = concurrency ? { run: { concurrency } } : {};
     nodes[at]!.node.host("slow", machine, { replace: true, work });

@@ -40,15 +40,18 @@ async function withLateGrant(
     input === "a" ? new Promise<void>(() => {}) : Promise.resolve()
   );
   const machineOf = (state: string) =>
-    createMachine({
-      context: ({ input }) => ({ key: input as string }),
-      invoke: [
-        { src: "pay", input: ({ context }) => context.key },
-        { src: "hold", input: ({ context }) => context.key },
-      ],
-      initial: state,
-      states: { [state]: { after: { 500: "late" } }, late: {} },
-    }, { actors: { pay, hold } });
+    createMachine(
+      {
+        context: ({ input }) => ({ key: input as string }),
+        invoke: [
+          { src: "pay", input: ({ context }) => context.key },
+          { src: "hold", input: ({ context }) => context.key },
+        ],
+        initial: state,
+        states: { [state]: { after: { 500: "late" } }, late: {} },
+      },
+      { actors: { pay, hold } },
+    );
   const node = await replicas.start(store);
   node.host("job", machineOf("early"), { work: { pay: policy } });
   const create = (key: string) =>

@@ -114,10 +114,10 @@ Deno.test("a retry takes no step, and gets the first answer after 300 other ids 
   for (const text of ["yes", "no"]) {
     await settle(next.ask({ type: "answer", name: "ann", text }));
   }
-  assert.deepEqual([await settle(waiting), await settle(retry())], [
-    "yes",
-    "yes",
-  ]);
+  assert.deepEqual(
+    [await settle(waiting), await settle(retry())],
+    ["yes", "yes"],
+  );
   assert.equal((await settle(next.snapshot())).context.steps, 301);
 });
 
@@ -202,16 +202,19 @@ Deno.test("a reply in a child is owed until that child ends", async () => {
     initial: "busy",
     states: { busy: { after: { 3_000: "gone" } }, gone: { type: "final" } },
   });
-  const { actor, fleet } = await hosting(createMachine({
-    on: {
-      wait: {
-        actions: spawnChild("clerk", {
-          id: "clerk",
-          input: ({ event }: any) => event.reply,
-        }),
+  const { actor, fleet } = await hosting(createMachine(
+    {
+      on: {
+        wait: {
+          actions: spawnChild("clerk", {
+            id: "clerk",
+            input: ({ event }: any) => event.reply,
+          }),
+        },
       },
     },
-  }, { actors: { clerk } }));
+    { actors: { clerk } },
+  ));
   const tookMs = await fleet.time(
     assert.rejects(actor.ask({ type: "wait" }), { code: "unanswered" }),
   );
@@ -358,10 +361,10 @@ Deno.test("long answers reach another node in parts", async () => {
 
 Deno.test("an answer that is too long or no data fails only its own request", async () => {
   for (
-    const [text, message] of [["x".repeat(2e6), /the limit is 262144/], [
-      () => {},
-      /it is a function/,
-    ]] as const
+    const [text, message] of [
+      ["x".repeat(2e6), /the limit is 262144/],
+      [() => {}, /it is a function/],
+    ] as const
   ) {
     const { actor, settle } = await hosting(
       saving(reply(() => text, { to: ({ context }: any) => context.caller })),
@@ -714,12 +717,10 @@ Deno.test("a prompt reply takes one append and no read, and stores nothing for l
   fleet.calls = {};
   for (const id of keysUpTo(50)) await add().then(() => add({ id }));
   const { append, load, readHeads, readReceipts } = fleet.calls;
-  assert.deepEqual([append, load, readHeads, readReceipts], [
-    100,
-    undefined,
-    undefined,
-    undefined,
-  ]);
+  assert.deepEqual(
+    [append, load, readHeads, readReceipts],
+    [100, undefined, undefined, undefined],
+  );
   assert.doesNotMatch(
     (await fleet.store.load("counter/1"))!.state,
     /owed|rookery\.reply/,

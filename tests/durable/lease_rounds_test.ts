@@ -174,10 +174,11 @@ Deno.test("a ledger of silences that can't be written gets one warning, and hurr
       : Promise.resolve(true as never);
   const dead = { node: "dead", leaseMs: LEASE_MS, types: [], isTaking: true };
   await store.takeLease("dead.1", JSON.stringify(dead));
-  const { sim, members: [member] } = await cluster(1, { seed: 1 }, {
-    topologies: {},
-    durable: { store },
-  });
+  const { sim, members: [member] } = await cluster(
+    1,
+    { seed: 1 },
+    { topologies: {}, durable: { store } },
+  );
   await sim.advanceAsync(7_000);
   assert(renewals <= 7_000 / RENEW_MS + 3, `${renewals} renewals`);
   assert.equal(reported(member, "lease_revoked").length, 1);

@@ -101,10 +101,10 @@ for (const isConnected of [true, false]) {
     a.clock.wake();
     await fleet.pass(10_000);
     assert.equal(fleet.listening, 20);
-    assert.deepEqual([
-      a.reported("lease_lost").length,
-      b.reported("lease_lost").length,
-    ], [1, 0]);
+    assert.deepEqual(
+      [a.reported("lease_lost").length, b.reported("lease_lost").length],
+      [1, 0],
+    );
   });
 
   test("a node that can't append gives up its work and its share", async (fleet) => {
@@ -126,11 +126,10 @@ for (const isConnected of [true, false]) {
     assert.ok(await fleet.time(a.node.stop()) <= 3_100);
     await fleet.sim.settle(asked);
     await fleet.pass(10_100);
-    assert.deepEqual([
-      fleet.runs.length,
-      await fleet.finished(),
-      fleet.listening,
-    ], [40, 20, 1]);
+    assert.deepEqual(
+      [fleet.runs.length, await fleet.finished(), fleet.listening],
+      [40, 20, 1],
+    );
   });
 }
 
@@ -217,9 +216,10 @@ Deno.test("a failing store is an event, a state, not ready, and the cause of err
   assert.equal(await ready(), 200);
   a.link.fails = (method) => method === "append";
   for (const { node } of [a, caller]) {
-    const asked = node.actor("counter", "1").ask({ type: "add" }, {
-      id: "once",
-    });
+    const asked = node.actor("counter", "1").ask(
+      { type: "add" },
+      { id: "once" },
+    );
     await assert.rejects(
       fleet.sim.settle(asked),
       (error: Error) => /disk full/.test(`${error.cause}`),

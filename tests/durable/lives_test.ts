@@ -9,15 +9,18 @@ import { Fleet } from "./fleet.ts";
 import { RewindingStore } from "./rewinding_store.ts";
 import { TestNode, type TypeOptions } from "./world.ts";
 
-const order = createMachine({
-  id: "order",
-  initial: "open",
-  states: {
-    open: { on: { pay: "shipping", cancel: "over" } },
-    shipping: { invoke: { src: "ship", onDone: "over" } },
-    over: { type: "final" },
+const order = createMachine(
+  {
+    id: "order",
+    initial: "open",
+    states: {
+      open: { on: { pay: "shipping", cancel: "over" } },
+      shipping: { invoke: { src: "ship", onDone: "over" } },
+      over: { type: "final" },
+    },
   },
-}, { actors: { ship: fromDurable("ship") } });
+  { actors: { ship: fromDurable("ship") } },
+);
 
 const ship = createMachine({
   id: "ship",

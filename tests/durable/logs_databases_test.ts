@@ -126,8 +126,8 @@ Deno.test("SQLite: an answer that is too long for a string is refused, and the w
       return stringify(value);
     };
     await import("${
-    import.meta.resolve("../../src/durable/store/sqlite/sqlite_worker.ts")
-  }");`;
+      import.meta.resolve("../../src/durable/store/sqlite/sqlite_worker.ts")
+    }");`;
   const worker = new Worker(
     new URL(`data:text/javascript,${encodeURIComponent(program)}`),
     { workerData: inbox.memory },
@@ -199,9 +199,10 @@ for (const kind of ["SQLite", "PostgreSQL"]) {
         for (const hole of [1, 2, 5]) {
           const key = `${chars}-${hole}`, actor = node.actor("chat", key);
           for (const n of numbers) {
-            await actor.ask({ type: "say", text: `${n}`.padEnd(chars) }, {
-              timeoutMs,
-            });
+            await actor.ask(
+              { type: "say", text: `${n}`.padEnd(chars) },
+              { timeoutMs },
+            );
             await actor.waitFor(({ value }) => value === "idle", { timeoutMs });
           }
           await query(

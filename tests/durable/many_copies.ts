@@ -20,8 +20,8 @@ export function addingCopies(
   return `INSERT INTO durable_receipt
     WITH RECURSIVE numbers (n) AS (SELECT CAST(1 AS bigint) UNION ALL SELECT n + 1 FROM numbers WHERE n < ${count})
     SELECT '${id}', 'kept ' || (1000000000 + n * 2654435761 % 8999999999) || '${
-    "a".repeat(22)
-  }', 1, ${expiresAtMs}, '${body}'
+      "a".repeat(22)
+    }', 1, ${expiresAtMs}, '${body}'
     FROM numbers`;
 }
 

@@ -154,10 +154,10 @@ class Run {
       tenant === attempt.tenant
     );
     for (
-      const [all, { concurrency, rate }] of [[this.#attempts, limits], [
-        ofTenant,
-        tenantLimits,
-      ]] as const
+      const [all, { concurrency, rate }] of [
+        [this.#attempts, limits],
+        [ofTenant, tenantLimits],
+      ] as const
     ) {
       const running = all.filter(({ isOver, lease }) =>
         !isOver && !endedLeases.has(lease)
@@ -203,9 +203,8 @@ class Run {
       creators.add(call);
       const own = this.#attempts.filter((attempt) => attempt.call === call);
       const needed = Math.min(failures + 1, ATTEMPTS);
-      const lost = new Set(own.map(({ lease }) =>
-        lease
-      )).intersection(endedLeases).size;
+      const lost =
+        new Set(own.map(({ lease }) => lease)).intersection(endedLeases).size;
       this.#expect(
         own.length >= needed && own.length <= needed + lost,
         `${id}: ${own.length} attempts`,
@@ -251,9 +250,8 @@ class Run {
   #newMachine(process: Process): AnyStateMachine {
     const pay = fromPromise<void, Input>(async ({ input, self }) => {
       const cluster = this.#cluster, lease = process.node.replica.lease.id;
-      const before = this.#attempts.filter(({ call }) =>
-        call === input.call
-      ).length;
+      const before =
+        this.#attempts.filter(({ call }) => call === input.call).length;
       const attempt = {
         ...input,
         id: effectId(self),

@@ -294,7 +294,7 @@ export class ModelCluster {
         };
         const isCut = () =>
           this.clock.nowMs() <
-            Math.max(this.#outageUntilMs, process.cutUntilMs);
+          Math.max(this.#outageUntilMs, process.cutUntilMs);
         const risk = method === "append" ? 0.03 : 0.005;
         await this.#delay(process);
         if (isCut() || this.#fails(risk)) throw new Error("Not stored");

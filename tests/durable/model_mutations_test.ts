@@ -53,7 +53,7 @@ for (const [rule, mutation] of Object.entries(mutations())) {
     for (let seed = 1; seed <= SEEDS_MAX; seed++) {
       if (
         (await violationsOf(seed, mutation, weathers[rule] ?? "rough")).length >
-          0
+        0
       ) return;
     }
     assert.fail(`${SEEDS_MAX} seeds passed`);

@@ -230,10 +230,11 @@ async function failover(fail: (host: SimHost) => void): Promise<number> {
 
 Deno.test("nodes with an old version keep its actors available during a deployment", async () => {
   const durable = { store: new MemoryStore() };
-  await using joined = await cluster(2, { seed: 1 }, {
-    ...connecting(),
-    durable,
-  });
+  await using joined = await cluster(
+    2,
+    { seed: 1 },
+    { ...connecting(), durable },
+  );
   const { sim, members: [a, b] } = joined;
   assert.ok(sim.runUntil(() => isMesh(joined), 20_000), "no mesh");
   const door = (state: string) =>

@@ -24,22 +24,25 @@ function replica(store: DurableStore) {
       else world.clock.setTimeout(done, input);
     })
   );
-  const job = createMachine({
-    context: ({ input }) => ({ input }),
-    initial: "busy",
-    states: {
-      busy: {
-        invoke: {
-          src: "convert",
-          input: ({ context }) => context.input,
-          onDone: "done",
+  const job = createMachine(
+    {
+      context: ({ input }) => ({ input }),
+      initial: "busy",
+      states: {
+        busy: {
+          invoke: {
+            src: "convert",
+            input: ({ context }) => context.input,
+            onDone: "done",
+          },
+          on: { cancel: "cleaning" },
         },
-        on: { cancel: "cleaning" },
+        cleaning: { invoke: { src: fromPromise(() => new Promise(() => {})) } },
+        done: { type: "final" },
       },
-      cleaning: { invoke: { src: fromPromise(() => new Promise(() => {})) } },
-      done: { type: "final" },
     },
-  }, { actors: { convert } });
+    { actors: { convert } },
+  );
   /** A file answers in real time. */
   const settle = <Value>(promise: Promise<Value>): Promise<Value> =>
     store instanceof MemoryStore ? sim.settle(promise) : promise;

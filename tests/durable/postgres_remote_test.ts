@@ -102,9 +102,11 @@ Deno.test(
         connectionString: remote,
         ssl: true,
       }],
-      [/^hidden .*does not support SSL/, { connectionString: remote }, {
-        PGSSLMODE: "require",
-      }],
+      [
+        /^hidden .*does not support SSL/,
+        { connectionString: remote },
+        { PGSSLMODE: "require" },
+      ],
       [plain, { connectionString: remote, ssl: false }],
       [plain, { connectionString: `${remote}?sslmode=disable` }],
       [plain, { connectionString: remote }, { PGSSLMODE: "disable" }],

@@ -65,7 +65,7 @@ class Traffic {
     const start = this.acknowledged.length;
     const isIdle = (key: string) =>
       this.acknowledged.slice(start).filter(({ from }) => from === key).length <
-        4;
+      4;
     await eventually(() =>
       Promise.resolve(assert.deepEqual(up.filter(isIdle), []))
     );

@@ -49,10 +49,10 @@ Deno.test({
   for (const connectionString of [url, unchecked]) {
     assert.match(await warningsOfPool({ connectionString }), none);
   }
-  const pools = [{ connectionString: verified }, {
-    connectionString: url,
-    ssl: { ca: [Buffer.from(ca)] },
-  }];
+  const pools = [
+    { connectionString: verified },
+    { connectionString: url, ssl: { ca: [Buffer.from(ca)] } },
+  ];
   for (const options of pools) {
     assert.match(await warningsOfPool(options), none);
   }

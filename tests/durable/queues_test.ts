@@ -20,20 +20,23 @@ class Entries extends Replicas {
       this.started.push(input);
       return new Promise((done) => this.sim.clock.setTimeout(done, ms));
     });
-    const machine = createMachine({
-      context: ({ input }) => ({ key: input }),
-      initial: "booking",
-      states: {
-        booking: {
-          invoke: {
-            src: "book",
-            input: ({ context }) => context.key,
-            onDone: "booked",
+    const machine = createMachine(
+      {
+        context: ({ input }) => ({ key: input }),
+        initial: "booking",
+        states: {
+          booking: {
+            invoke: {
+              src: "book",
+              input: ({ context }) => context.key,
+              onDone: "booked",
+            },
           },
+          booked: {},
         },
-        booked: {},
       },
-    }, { actors: { book: work } });
+      { actors: { book: work } },
+    );
     const node = await this.start(store);
     node.host("entry", machine, { work: { book } } as never);
     await this.sim.advanceAsync(600);

@@ -127,9 +127,10 @@ Deno.test("SQLite answers after a simulated clock has run ahead of it", async ()
     node.host("counter", counter);
     for (let n = 1; n <= 3; n++) {
       assert.equal(
-        await node.actor("counter", "1").ask({ type: "add" }, {
-          signal: AbortSignal.timeout(patienceMs),
-        }),
+        await node.actor("counter", "1").ask(
+          { type: "add" },
+          { signal: AbortSignal.timeout(patienceMs) },
+        ),
         n,
       );
       await sim.advanceAsync(10_000);

@@ -226,10 +226,13 @@ for (const kind of ["SQLite", "PostgreSQL"]) {
     assert.equal((await shop.refused("invoice/10"))[0].event.text, text);
     const { out } = await command(shop.place, "refused", "invoice/10");
     const escaped = String.raw`<b>'%\u001b[2J\u202e\u0000`;
-    assert.deepEqual([out[0]!.slice(26), out[1]], [
-      `invoice/10  Frozen: ${escaped}  {"type":"withdraw","text":"${escaped}"}`,
-      "Refused: 1",
-    ]);
+    assert.deepEqual(
+      [out[0]!.slice(26), out[1]],
+      [
+        `invoice/10  Frozen: ${escaped}  {"type":"withdraw","text":"${escaped}"}`,
+        "Refused: 1",
+      ],
+    );
     const erased = await command(
       shop.place,
       "refused",

@@ -37,13 +37,16 @@ async function rename(store: string): Promise<void> {
   const reason =
     '`migrate` renames the state "meal.cooking" to "meal.preparing". Lists see the old name until an actor\'s next step, so list both';
   const { code, out } = await check();
-  assert.deepEqual([code, ...out], [
-    0,
-    "order: 3 fit",
-    "order: these fit, but their data would change",
-    `  ${reason}`,
-    "    2: order/a, order/b",
-  ]);
+  assert.deepEqual(
+    [code, ...out],
+    [
+      0,
+      "order: 3 fit",
+      "order: these fit, but their data would change",
+      `  ${reason}`,
+      "    2: order/a, order/b",
+    ],
+  );
   const { ok, types } = JSON.parse((await check("--json")).out.join(""));
   assert.deepEqual([ok, types[0].warnings[0].reason], [true, reason]);
 

@@ -223,8 +223,9 @@ Deno.test("an append whose answer got lost is recognised, so its actions run", a
 
 Deno.test("a transaction that is undefined enqueues nothing", async () => {
   const { node } = await new Fleet().start();
-  const enqueued = node.actor("counter", "1").enqueue({ type: "add" }, {
-    transaction: undefined as never,
-  });
+  const enqueued = node.actor("counter", "1").enqueue(
+    { type: "add" },
+    { transaction: undefined as never },
+  );
   await assert.rejects(enqueued, /Invalid options for enqueue/);
 });

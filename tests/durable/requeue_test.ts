@@ -38,9 +38,10 @@ async function createAll(shop: Shop, node: Node, count: number, ms: number) {
 }
 
 for (
-  const limit of [{ concurrency: 2 }, {
-    perKey: { key: () => "a", concurrency: 2 },
-  }]
+  const limit of [
+    { concurrency: 2 },
+    { perKey: { key: () => "a", concurrency: 2 } },
+  ]
 ) {
   for (
     const [requeue, count, paid, warnings] of [
@@ -148,11 +149,10 @@ Deno.test("a requeued function keeps its steps and attempts across replicas, and
   const waiting = await shop.sim.settle(
     (await shop.create(first, "order", 1_000)).waiting(),
   );
-  assert.deepEqual([waiting.for, waiting.step?.name, waiting.step?.status], [
-    "retry",
-    "mail",
-    "pausing",
-  ]);
+  assert.deepEqual(
+    [waiting.for, waiting.step?.name, waiting.step?.status],
+    ["retry", "mail", "pausing"],
+  );
   shop.kill(first);
   const order = await shop.create(await shop.open(policy), "order", 200_000);
   assert.equal(shop.ran.join(), "pay,mail,mail,mail,refund");
@@ -260,10 +260,11 @@ Deno.test("a requeued function counts as failing until its step succeeds", async
   );
   shop.failing.clear();
   for (
-    const [ms, isFailing] of [[0, true], [60_000, true], [
-      10_000,
-      false,
-    ]] as const
+    const [ms, isFailing] of [
+      [0, true],
+      [60_000, true],
+      [10_000, false],
+    ] as const
   ) {
     await shop.sim.advanceAsync(ms);
     const failing = await countFailing(shop.store, "ship");

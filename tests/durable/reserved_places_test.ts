@@ -25,23 +25,26 @@ class Jobs extends Replicas {
         this.running--;
       },
     );
-    const machine = createMachine({
-      context: { key: "", ms: 0 },
-      initial: "idle",
-      states: {
-        idle: {
-          on: { go: "working" },
-          exit: assign(({ event: { key, ms } }) => ({ key, ms })),
-        },
-        working: {
-          invoke: {
-            src: "run",
-            input: ({ context }) => context,
-            onDone: "idle",
+    const machine = createMachine(
+      {
+        context: { key: "", ms: 0 },
+        initial: "idle",
+        states: {
+          idle: {
+            on: { go: "working" },
+            exit: assign(({ event: { key, ms } }) => ({ key, ms })),
+          },
+          working: {
+            invoke: {
+              src: "run",
+              input: ({ context }) => context,
+              onDone: "idle",
+            },
           },
         },
       },
-    }, { actors: { run: work } });
+      { actors: { run: work } },
+    );
     const node = await this.start(
       intercepted(this.store, (call, method, given) => {
         if (/append|load|Queue$|Ledger|Ticket|Waiting/.test(method as string)) {
@@ -186,9 +189,10 @@ Deno.test("an append with a place that was rejected after a timeout can't be sto
 });
 
 Deno.test("rate and perKey reserve nothing", async () => {
-  const limits = [{ rate: { count: 9, perMs: 9 } }, {
-    perKey: { key: () => 1 },
-  }];
+  const limits = [
+    { rate: { count: 9, perMs: 9 } },
+    { perKey: { key: () => 1 } },
+  ];
   for (const limit of limits) {
     await using all = new Jobs();
     const go = await all.host({ concurrency: 100, ...limit });
@@ -258,11 +262,14 @@ Deno.test("work that waits moves up when its actor's context makes it urgent", a
     all.started.push(input);
     return all.wait(500);
   });
-  const mail = createMachine({
-    context: ({ input }) => ({ key: input, isUrgent: false }),
-    invoke: { src: "run", input: ({ context }) => context.key },
-    on: { hurry: { actions: assign({ isUrgent: true }) } },
-  }, { actors: { run } });
+  const mail = createMachine(
+    {
+      context: ({ input }) => ({ key: input, isUrgent: false }),
+      invoke: { src: "run", input: ({ context }) => context.key },
+      on: { hurry: { actions: assign({ isUrgent: true }) } },
+    },
+    { actors: { run } },
+  );
   const node = await all.start();
   node.host("mail", mail, {
     work: {

@@ -4,10 +4,13 @@ import { createMachine, forwardTo, fromCallback } from "xstate";
 import { HeldActor } from "../../src/statecharts/held_actor.ts";
 import { MissedEvents } from "../../src/statecharts/missed_events.ts";
 
-const machine = createMachine({
-  invoke: { id: "feed", src: "feed" },
-  on: { watch: { actions: forwardTo("feed") } },
-}, { actors: { feed: fromCallback(() => {}) } });
+const machine = createMachine(
+  {
+    invoke: { id: "feed", src: "feed" },
+    on: { watch: { actions: forwardTo("feed") } },
+  },
+  { actors: { feed: fromCallback(() => {}) } },
+);
 
 for (const isReloaded of [false, true]) {
   const cause = isReloaded ? "with its actor" : "alone";

@@ -97,10 +97,12 @@ Deno.test("a step goes on with the usual pause if retryAfter throws", async () =
 
 Deno.test("a retryAfter of 0 is obeyed for less than half of the attempts", async () => {
   for (
-    const [attempts, quick] of [[2, 0], [5, 2], [12, 5], [
-      undefined,
-      4,
-    ]] as const
+    const [attempts, quick] of [
+      [2, 0],
+      [5, 2],
+      [12, 5],
+      [undefined, 4],
+    ] as const
   ) {
     await using all = new Replicas();
     const pauses = await pausesAfter(all, Array(10).fill(0), { attempts });

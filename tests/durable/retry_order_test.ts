@@ -49,9 +49,11 @@ async function afterRetry(
   isDown = false;
   if (way === ways[2]) await sim.settle(node.stop());
   if (way === "retry()") await sim.settle(actor.retry());
-  else {await store.append([
+  else {
+    await store.append([
       retryOf("job/1", (await store.load("job/1"))!, sim.clock.wallMs())!,
-    ]);}
+    ]);
+  }
   if (way === ways[2]) (await all.start()).host("job", machine);
   await sim.advanceAsync(120_000);
   return seen.join();
@@ -112,15 +114,18 @@ for (const way of ways) {
       const seen = await afterRetry(way, ["ship"], (attempt) => {
         const onDone = { target: "paid", actions: "pay" };
         const src = fromPromise(() => Promise.resolve());
-        return createMachine({
-          initial: "open",
-          states: {
-            open: isTimer
-              ? { after: { 1_000: onDone } }
-              : { invoke: { src, onDone } },
-            paid: { on: { ship: { actions: () => attempt("ship") } } },
+        return createMachine(
+          {
+            initial: "open",
+            states: {
+              open: isTimer
+                ? { after: { 1_000: onDone } }
+                : { invoke: { src, onDone } },
+              paid: { on: { ship: { actions: () => attempt("ship") } } },
+            },
           },
-        }, { actions: { pay: assign(() => attempt("pay")) } });
+          { actions: { pay: assign(() => attempt("pay")) } },
+        );
       });
       assert.equal(seen, "pay,ship");
     }

@@ -210,16 +210,21 @@ function pageOf(fleet: Fleet, server: { now: FleetNode }) {
   const { clock } = fleet.sim.host("10.0.0.99");
   const handlers = new Map<FleetNode, ReturnType<typeof serve>>();
   const fetch = (url: string | URL | Request, init?: RequestInit) => {
-    const handler = handlers.get(server.now) ?? serve(server.now.node, {
-      diary: {
-        events: ["write"],
-        authorize: () => true,
-        view: {
-          snapshot: ({ context }) => ({ context }),
-          emitted: { written: ({ text }) => ({ text }) },
+    const handler = handlers.get(server.now) ??
+      serve(
+        server.now.node,
+        {
+          diary: {
+            events: ["write"],
+            authorize: () => true,
+            view: {
+              snapshot: ({ context }) => ({ context }),
+              emitted: { written: ({ text }) => ({ text }) },
+            },
+          },
         },
-      },
-    }, { clock });
+        { clock },
+      );
     handlers.set(server.now, handler);
     return handler(new Request(url, init));
   };

@@ -120,18 +120,21 @@ Deno.test(
     await using stack = new AsyncDisposableStack();
     const { node, statements, settle } = await countingNode(stack);
     let finished = Promise.withResolvers<void>();
-    const job = createMachine({
-      initial: "idle",
-      states: {
-        idle: { on: { go: "working" } },
-        working: {
-          invoke: {
-            src: "run",
-            onDone: { target: "idle", actions: () => finished.resolve() },
+    const job = createMachine(
+      {
+        initial: "idle",
+        states: {
+          idle: { on: { go: "working" } },
+          working: {
+            invoke: {
+              src: "run",
+              onDone: { target: "idle", actions: () => finished.resolve() },
+            },
           },
         },
       },
-    }, { actors: { run: fromPromise(() => Promise.resolve()) } });
+      { actors: { run: fromPromise(() => Promise.resolve()) } },
+    );
     node.host("job", job, { work: { run: { concurrency: 10 } } } as never);
     // The first steps make the node reserve places.
     for (let steps = 0; steps < 4; steps++) {
@@ -147,13 +150,16 @@ Deno.test(
 async function statementsForJob(limits: number): Promise<number[]> {
   await using stack = new AsyncDisposableStack();
   const { node, all, settle } = await countingNode(stack);
-  const job = createMachine({
-    initial: "working",
-    states: {
-      working: { invoke: { src: "run", onDone: "done" } },
-      done: { type: "final" },
+  const job = createMachine(
+    {
+      initial: "working",
+      states: {
+        working: { invoke: { src: "run", onDone: "done" } },
+        done: { type: "final" },
+      },
     },
-  }, { actors: { run: fromPromise(() => Promise.resolve()) } });
+    { actors: { run: fromPromise(() => Promise.resolve()) } },
+  );
   const work = { run: { rate: { count: 1_000, perMs: 1_000 } } };
   for (let n = 0; n < limits; n++) node.host(`job${n}`, job, { work } as never);
   const counts = [];

@@ -96,11 +96,10 @@ Deno.test("missed occurrences become one, and daylight saving neither drops nor 
     await all.declare(node, "30 2 * * *");
     runs.push((await all.runs(node, 2 * DAY)).slice(runs.length * 3));
   }
-  assert.deepEqual(runs, [["03-29T12:00", "03-30T01:00", "03-31T00:30"], [
-    "10-25T12:00",
-    "10-26T00:30",
-    "10-27T01:30",
-  ]]);
+  assert.deepEqual(runs, [
+    ["03-29T12:00", "03-30T01:00", "03-31T00:30"],
+    ["10-25T12:00", "10-26T00:30", "10-27T01:30"],
+  ]);
 });
 
 Deno.test("daylight saving neither drops nor doubles one of several times of a day, and intervals stay", async () => {

@@ -131,10 +131,10 @@ Deno.test("if the journal doesn't say what a copy lacks, only its plain fields a
 
 Deno.test("a branch may pause for long in its catch, and one that tests the class only then is still parked", async () => {
   for (
-    const [tests, expected] of [[false, /it is done/], [
-      true,
-      /another way/,
-    ]] as const
+    const [tests, expected] of [
+      [false, /it is done/],
+      [true, /another way/],
+    ] as const
   ) {
     await using shop: Shop = new Shop(({ step }) =>
       Promise.all([
@@ -186,10 +186,11 @@ Deno.test("each way out that the error of a parked function names works, and a p
     const { step } = await shop.sim.settle(actor.waiting());
     assert.deepEqual([step!.name, step!.canAccept], ["pay", true]);
     for (
-      const [accept, why] of [["notify", /isn't parked because of/], [
-        "x",
-        /no such step/,
-      ], [1, /must be the name/]] as const
+      const [accept, why] of [
+        ["notify", /isn't parked because of/],
+        ["x", /no such step/],
+        [1, /must be the name/],
+      ] as const
     ) {
       await assert.rejects(
         shop.sim.settle(actor.retry({ accept: accept as string })),

@@ -38,11 +38,10 @@ Deno.test("a function that has compensated fails at once, and pages nobody", asy
   await assert.rejects(sim.settle(toPromise(ship.ref)), declined);
 
   const { status, value, error } = Object(await sim.settle(ship.snapshot()));
-  assert.deepEqual([status, value, error.code], [
-    "error",
-    "failed",
-    "declined",
-  ]);
+  assert.deepEqual(
+    [status, value, error.code],
+    ["error", "failed", "declined"],
+  );
   await assert.rejects(sim.settle(ship.ask({ type: "go" })), {
     code: "exit",
   });
@@ -52,10 +51,10 @@ Deno.test("a function that has compensated fails at once, and pages nobody", asy
   const [row] = (await failed()).actors;
   assert.deepEqual([row!.status, row!.state], ["done", "failed"]);
   const [last] = await shop.store.history("ship/1", { limit: 1 });
-  assert.deepEqual([last!.value, JSON.parse(last!.event).type], [
-    "failed",
-    "rookery.failed",
-  ]);
+  assert.deepEqual(
+    [last!.value, JSON.parse(last!.event).type],
+    ["failed", "rookery.failed"],
+  );
 
   await sim.advanceAsync(20 * 60_000);
   assert.deepEqual(await sim.settle(problemsOf(node)), []);
@@ -205,15 +204,18 @@ Deno.test("a child whose parent has no onError is parked, and its retry lets the
   const node = await shop.open(), { sim } = shop;
   node.host(
     "account",
-    createMachine({
-      entry: spawnChild("ship"),
-      initial: "open",
-      states: {
-        open: { on: { "xstate.done.actor.*": "closed" } },
-        closed: { type: "final" },
+    createMachine(
+      {
+        entry: spawnChild("ship"),
+        initial: "open",
+        states: {
+          open: { on: { "xstate.done.actor.*": "closed" } },
+          closed: { type: "final" },
+        },
+        output: 7,
       },
-      output: 7,
-    }, { actors: { ship: fromDurable("ship") } }),
+      { actors: { ship: fromDurable("ship") } },
+    ),
   );
   const account = await shop.create(node, "account", 20 * 60_000);
   assert.equal((await shop.store.counts("account"))[0]!.status, "active");
@@ -286,10 +288,11 @@ Deno.test("a client learns that a function has failed, but not why", async () =>
   const node = await shop.open(), { sim } = shop;
   await shop.create(node, "ship", 1_000);
   const ship = { events: [], authorize: () => true, view: () => ({}) };
-  const api = serve(node, { ship }, {
-    identify: () => "ann",
-    clock: sim.clock,
-  });
+  const api = serve(
+    node,
+    { ship },
+    { identify: () => "ann", clock: sim.clock },
+  );
   const client = connect("http://localhost/api", {
     fetch: (url, init) => api(new Request(url, init)),
     clock: sim.clock,

@@ -93,12 +93,10 @@ Deno.test("a named step that the function doesn't call is reported, stays listed
     /A retry has named \\"car\\", but .* has not run/,
   );
   const { status, error, canRetry, isFinal } = (await it.carStatus())!;
-  assert.deepEqual([status, error, canRetry, isFinal], [
-    "failed",
-    "car failed",
-    true,
-    undefined,
-  ]);
+  assert.deepEqual(
+    [status, error, canRetry, isFinal],
+    ["failed", "car failed", true, undefined],
+  );
   car.isRemoved = false;
   assert.equal(await it.retried("car", 5_000), "car");
 });

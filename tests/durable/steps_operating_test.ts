@@ -153,11 +153,10 @@ Deno.test("of many steps, the latest are listed, and a retry can name any failur
     1_000,
   );
   const { steps, stepsOmitted } = await shop.sim.settle(ship.waiting());
-  assert.deepEqual([steps!.length, steps![0]!.name, stepsOmitted], [
-    200,
-    "200",
-    1_000,
-  ]);
+  assert.deepEqual(
+    [steps!.length, steps![0]!.name, stepsOmitted],
+    [200, "200", 1_000],
+  );
   await shop.sim.settle(ship.retry({ step: "0" }));
   await shop.sim.advanceAsync(5_000);
   assert.deepEqual(shop.ran.slice(1_200), ["0"]);
@@ -298,10 +297,10 @@ Deno.test("the journal of 0.2.0 is replayed and listed", async () => {
     listed(waiting),
     "label done, card failed, invoice done, mail failed",
   );
-  assert.deepEqual([waiting.step!.name, waiting.steps![1]!.error], [
-    "mail",
-    "declined",
-  ]);
+  assert.deepEqual(
+    [waiting.step!.name, waiting.steps![1]!.error],
+    ["mail", "declined"],
+  );
   isOld = false;
   await shop.sim.settle(ship.retry());
   assert.deepEqual(await shop.sim.settle(ship.result()), [

@@ -162,10 +162,13 @@ Deno.test("a step has its own policy under createActor too", async () => {
 
 Deno.test("running steps get 30 seconds to finish after a failure, and none if the machine takes the error", async () => {
   for (
-    const [type, expected] of [["ship", ["endless 30"]], ["order", [
-      "slow 0",
-      "endless 0",
-    ]]] as const
+    const [type, expected] of [
+      ["ship", ["endless 30"]],
+      ["order", [
+        "slow 0",
+        "endless 0",
+      ]],
+    ] as const
   ) {
     const aborted: string[] = [];
     await using shop: Shop = new Shop(({ step }) => {
@@ -213,11 +216,11 @@ Deno.test("while running steps finish after a failure, no pause goes on and no s
   assert.match(text, /^Parked.*failed: bad failed/);
   assert.deepEqual(
     steps!.map(({ name, status, isFinal }) => [name, status, isFinal]),
-    [["bad", "failed", undefined], ["slow", "done", undefined], [
-      "pausing",
-      "failed",
-      undefined,
-    ]],
+    [
+      ["bad", "failed", undefined],
+      ["slow", "done", undefined],
+      ["pausing", "failed", undefined],
+    ],
   );
 });
 

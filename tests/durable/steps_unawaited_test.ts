@@ -101,13 +101,18 @@ testKinds(
       Promise.race([step("near", () => {}), step("far", never)])
     );
     const onError = { target: "open", actions: () => refunds++ };
-    const { actor } = await cluster.run(createMachine({
-      initial: "open",
-      states: {
-        open: { on: { pay: "shipping" } },
-        shipping: { invoke: { src: "src", onDone: "open", onError } },
-      },
-    }, { actors: { src } }));
+    const { actor } = await cluster.run(
+      createMachine(
+        {
+          initial: "open",
+          states: {
+            open: { on: { pay: "shipping" } },
+            shipping: { invoke: { src: "src", onDone: "open", onError } },
+          },
+        },
+        { actors: { src } },
+      ),
+    );
     actor.send({ type: "pay" });
     await cluster.advance(1_000);
     assert.equal(refunds, 0);
@@ -134,14 +139,17 @@ for (const form of ["fromSteps", "work", "work without another step"]) {
         const { actor } = await alone(
           cluster,
           form === "fromSteps"
-            ? createMachine({
-              initial: "open",
-              states: {
-                open: { on: { pay: "paying" } },
-                paying: { invoke: { src: "pay", onDone: "paid" } },
-                paid: { type: "final" },
+            ? createMachine(
+              {
+                initial: "open",
+                states: {
+                  open: { on: { pay: "paying" } },
+                  paying: { invoke: { src: "pay", onDone: "paid" } },
+                  paid: { type: "final" },
+                },
               },
-            }, { actors: { pay: fromSteps(pay) } })
+              { actors: { pay: fromSteps(pay) } },
+            )
             : fromHandlers({ context: {}, work: { pay } }),
         );
         await cluster.settle(actor.ask({ type: "pay" }));

@@ -51,12 +51,9 @@ export async function copy(
   to: string,
   schema?: string,
 ): Promise<void> {
-  await copyStore({ url: parseUrl(from), schema }, {
-    url: parseUrl(to),
-    schema,
-  }, {
-    wait: (ms) => sleep(ms),
-    progress() {},
-    warn: console.warn,
-  });
+  await copyStore(
+    { url: parseUrl(from), schema },
+    { url: parseUrl(to), schema },
+    { wait: (ms) => sleep(ms), progress() {}, warn: console.warn },
+  );
 }

@@ -148,9 +148,12 @@ Deno.test("work that blocks its process for ever is parked, and its neighbours f
     }
   }
   const parked = await fleet.store.list({ status: "parked", limit: 99 });
-  assert.deepEqual([parked.map(({ id }) => id), await fleet.finished()], [[
-    "job/poison",
-  ], 20]);
+  assert.deepEqual(
+    [parked.map(({ id }) => id), await fleet.finished()],
+    [[
+      "job/poison",
+    ], 20],
+  );
 });
 
 Deno.test("an assign that kills its process on the result of work is parked", async () => {

@@ -37,21 +37,24 @@ function chatOf(open: typeof logOf, before: (text: string) => unknown) {
     await before(input);
     await open(self, "answer").pipe(input);
   });
-  return createMachine({
-    types: { events: {} as { type: "say"; text: string } },
-    initial: "idle",
-    on: { say: { target: ".thinking", reenter: true } },
-    states: {
-      idle: {},
-      thinking: {
-        invoke: {
-          src: "think",
-          input: ({ event }) => event.text,
-          onDone: "idle",
+  return createMachine(
+    {
+      types: { events: {} as { type: "say"; text: string } },
+      initial: "idle",
+      on: { say: { target: ".thinking", reenter: true } },
+      states: {
+        idle: {},
+        thinking: {
+          invoke: {
+            src: "think",
+            input: ({ event }) => event.text,
+            onDone: "idle",
+          },
         },
       },
     },
-  }, { actors: { think } });
+    { actors: { think } },
+  );
 }
 
 type Actors = {

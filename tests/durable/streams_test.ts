@@ -241,9 +241,11 @@ Deno.test("work that one append asks for and stops is the latest run", async () 
   const { chat, ask, answer } = await chats.open();
   await ask("say", "old");
   await answer();
-  const events = [{ type: "ping" }, { type: "say", text: "new" }, {
-    type: "stop",
-  }];
+  const events = [
+    { type: "ping" },
+    { type: "say", text: "new" },
+    { type: "stop" },
+  ];
   await chats.sim.settle(Promise.all(events.map((event) => chat.ask(event))));
   assert.equal(await answer(), " cancelled");
 });
@@ -326,10 +328,10 @@ Deno.test("only the named work can write to the log", async () => {
   await ask("intrude");
   await chats.sim.settle(chat.waitFor(({ value }) => value === "refused"));
   for (
-    const [name, problem] of [["thonk", /pipedBy: .*It has: think, other/], [
-      1,
-      /pipedBy/,
-    ]] as const
+    const [name, problem] of [
+      ["thonk", /pipedBy: .*It has: think, other/],
+      [1, /pipedBy/],
+    ] as const
   ) {
     const logs = { answer: { pipedBy: name as string } };
     assert.throws(
@@ -407,9 +409,10 @@ Deno.test("a function of fromSteps keeps its stream through a crash", async () =
 
 Deno.test("work that the first state asks for has a run, also in a child machine", async () => {
   const think = fromPromise(({ self }) => logOf(self, "answer").pipe("ab"));
-  const inner = createMachine({ invoke: { src: "think" } }, {
-    actors: { think },
-  });
+  const inner = createMachine(
+    { invoke: { src: "think" } },
+    { actors: { think } },
+  );
   const outer = createMachine({ invoke: { src: inner } });
   await using replicas = new Replicas<
     { job: ByKey<typeof outer, unknown, { answer: string }> }
@@ -441,10 +444,11 @@ Deno.test("a node without a store follows a run through a connected one", async 
   await sim.advanceAsync(20_000);
   const chat = guest.actor("chat", "1");
   for (
-    const [text, expected] of [["ab", "|ab"], ["", ""], [
-      "c!",
-      "|c failed",
-    ]] as const
+    const [text, expected] of [
+      ["ab", "|ab"],
+      ["", ""],
+      ["c!", "|c failed"],
+    ] as const
   ) {
     await sim.settle(chat.ask({ type: "say", text }));
     const startMs = sim.clock.nowMs();

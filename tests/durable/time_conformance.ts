@@ -137,9 +137,11 @@ export const timeTests: Record<
     await one.append([
       commitOf("t/a", {}, { receipts: [own] }),
       commitOf("t/b", {}, { receipts: [own] }),
-      commitOf("u/1", {}, {
-        receipts: [from("from a", 3), from("from b", 4), from("from c", 1)],
-      }),
+      commitOf(
+        "u/1",
+        {},
+        { receipts: [from("from a", 3), from("from b", 4), from("from c", 1)] },
+      ),
     ]);
     await one.append(
       ["t/a", "t/b"].map((id) => commitOf(id, { seq: 1, ...deleted })),

@@ -154,21 +154,24 @@ testStores(
 
 /** An order with one deadline for all its states. */
 function orderOf(charge: unknown, deadline: unknown = "expired") {
-  return machineOf({
-    on: { look: { actions: () => {} } },
-    initial: "open",
-    states: {
-      open: {
-        after: { [10 * hourMs]: deadline },
-        initial: "unpaid",
-        states: {
-          unpaid: { on: { pay: "charging" } },
-          charging: { invoke: { src: "charge" } },
+  return machineOf(
+    {
+      on: { look: { actions: () => {} } },
+      initial: "open",
+      states: {
+        open: {
+          after: { [10 * hourMs]: deadline },
+          initial: "unpaid",
+          states: {
+            unpaid: { on: { pay: "charging" } },
+            charging: { invoke: { src: "charge" } },
+          },
         },
+        expired: {},
       },
-      expired: {},
     },
-  }, { charge });
+    { charge },
+  );
 }
 
 for (const kind of ["promise", "limited promise", "durable child"]) {
@@ -201,24 +204,27 @@ for (const kind of ["promise", "limited promise", "durable child"]) {
 }
 
 /** Has ten hours for two children, and notes what it gets in that time. */
-const foreman = machineOf({
-  context: { n: [] },
-  on: { look: { actions: () => {} } },
-  initial: "open",
-  states: {
-    open: {
-      after: { [10 * hourMs]: "closed" },
-      invoke: ["a", "b"].map((id) => ({
-        id,
-        src: "part",
-        input: ({ self }: any) => ({ id, parent: self }),
-        onDone: { actions: note(() => `${id} done`) },
-      })),
-      on: { add: { actions: note(({ id = "add" }) => id) } },
+const foreman = machineOf(
+  {
+    context: { n: [] },
+    on: { look: { actions: () => {} } },
+    initial: "open",
+    states: {
+      open: {
+        after: { [10 * hourMs]: "closed" },
+        invoke: ["a", "b"].map((id) => ({
+          id,
+          src: "part",
+          input: ({ self }: any) => ({ id, parent: self }),
+          onDone: { actions: note(() => `${id} done`) },
+        })),
+        on: { add: { actions: note(({ id = "add" }) => id) } },
+      },
+      closed: {},
     },
-    closed: {},
   },
-}, { part: fromDurable("part") });
+  { part: fromDurable("part") },
+);
 
 function note(textOf: (event: any) => string) {
   return assign({
@@ -350,31 +356,34 @@ testStores(
     const keep = assign(({ context }: any) => ({
       rows: [...context.rows, "x".repeat(300)],
     }));
-    const hub = machineOf({
-      context: { rows: [] },
-      after: { [10 * hourMs]: { actions: () => {} } },
-      on: { row: { actions: keep }, look: { actions: () => {} } },
-      initial: "idle",
-      states: {
-        idle: {
-          always: {
-            guard: ({ context }: any) => context.rows.length > 0,
-            target: "flushing",
-            actions: assign(({ context }: any) => ({
-              n: context.rows.length,
-              rows: [],
-            })),
+    const hub = machineOf(
+      {
+        context: { rows: [] },
+        after: { [10 * hourMs]: { actions: () => {} } },
+        on: { row: { actions: keep }, look: { actions: () => {} } },
+        initial: "idle",
+        states: {
+          idle: {
+            always: {
+              guard: ({ context }: any) => context.rows.length > 0,
+              target: "flushing",
+              actions: assign(({ context }: any) => ({
+                n: context.rows.length,
+                rows: [],
+              })),
+            },
           },
-        },
-        flushing: {
-          invoke: {
-            src: "flush",
-            input: ({ context }: any) => context.n,
-            onDone: "idle",
+          flushing: {
+            invoke: {
+              src: "flush",
+              input: ({ context }: any) => context.n,
+              onDone: "idle",
+            },
           },
         },
       },
-    }, { flush });
+      { flush },
+    );
     await at(0, (node) => hosted(node, hub).create());
     await at(9, (node) => enqueue(node, "row", 1_500));
     await at(12, async (node) => {
@@ -521,18 +530,21 @@ Deno.test("a result that has come in time goes before the deadline, although the
   await using shop = new Replicas();
   const { sim } = shop;
   const charge = fromPromise(() => delayBy(sim.clock, 500)(async () => {}));
-  const machine = machineOf({
-    on: { look: { actions: assign({ n: 1 }) } },
-    initial: "charging",
-    states: {
-      charging: {
-        invoke: { src: "charge", onDone: "paid" },
-        after: { 1_000: "expired" },
+  const machine = machineOf(
+    {
+      on: { look: { actions: assign({ n: 1 }) } },
+      initial: "charging",
+      states: {
+        charging: {
+          invoke: { src: "charge", onDone: "paid" },
+          after: { 1_000: "expired" },
+        },
+        paid: {},
+        expired: {},
       },
-      paid: {},
-      expired: {},
     },
-  }, { charge });
+    { charge },
+  );
   const { link, near } = await startPair(shop, machine);
   link.delayMs = 1_500;
   near.send({ type: "look" });
@@ -604,20 +616,23 @@ Deno.test("a promise starts although a slow store makes each timer late", async 
     initial: "on",
     states: { on: { after: { [ms]: { target: "on", reenter: true } } } },
   });
-  const machine = machineOf({
-    type: "parallel",
-    states: {
-      a: region(10),
-      b: region(70),
-      job: {
-        initial: "idle",
-        states: {
-          idle: { on: { go: "busy" } },
-          busy: { invoke: { src: "job" } },
+  const machine = machineOf(
+    {
+      type: "parallel",
+      states: {
+        a: region(10),
+        b: region(70),
+        job: {
+          initial: "idle",
+          states: {
+            idle: { on: { go: "busy" } },
+            busy: { invoke: { src: "job" } },
+          },
         },
       },
     },
-  }, { job: fromPromise(() => (starts++, hang())) });
+    { job: fromPromise(() => (starts++, hang())) },
+  );
   const { sim, link, near } = await startPair(shop, machine);
   link.delayMs = 1_200;
   near.send({ type: "go" });
@@ -649,14 +664,17 @@ Deno.test("a call follows its event at another node, and not the traffic that ne
 
 Deno.test("a call doesn't wait for an enqueued event that a full or parked actor can't take", async () => {
   await using shop = new Replicas();
-  const machine = machineOf({
-    on: { job: postpone, look: { actions: () => {} } },
-    initial: "idle",
-    states: {
-      idle: { on: { go: "failing" } },
-      failing: { invoke: { src: "fail" } },
+  const machine = machineOf(
+    {
+      on: { job: postpone, look: { actions: () => {} } },
+      initial: "idle",
+      states: {
+        idle: { on: { go: "failing" } },
+        failing: { invoke: { src: "fail" } },
+      },
     },
-  }, { fail: fromPromise(() => Promise.reject(new Error("broken"))) });
+    { fail: fromPromise(() => Promise.reject(new Error("broken"))) },
+  );
   const options = {
     postponedMax: 1,
     work: { fail: { attempts: 1 } },

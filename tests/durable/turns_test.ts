@@ -47,18 +47,21 @@ function jobs(options = {}) {
     runs[runs.push(Promise.withResolvers()) - 1]!.promise
   );
   const check = assign(() => bug.isBroken ? assert.fail("bug") : {});
-  const machine = createMachine({
-    initial: "idle",
-    on: { idle: ".idle", note: { actions: () => {} } },
-    states: {
-      idle: { on: { go: "first" } },
-      first: {
-        after: { 10: { actions: () => {} } },
-        invoke: { src: "job", onDone: { target: "second", actions: check } },
+  const machine = createMachine(
+    {
+      initial: "idle",
+      on: { idle: ".idle", note: { actions: () => {} } },
+      states: {
+        idle: { on: { go: "first" } },
+        first: {
+          after: { 10: { actions: () => {} } },
+          invoke: { src: "job", onDone: { target: "second", actions: check } },
+        },
+        second: { invoke: { src: "job" } },
       },
-      second: { invoke: { src: "job" } },
     },
-  }, { actors: { job } });
+    { actors: { job } },
+  );
   const settle = async (how: "resolve" | "reject") => {
     runs.at(-1)![how]("it");
     for (const _ of [1, 2, 3]) await Promise.resolve();

@@ -293,11 +293,12 @@ Deno.test("commands create no tables", { ignore }, async () => {
   await Deno.writeTextFile(file, "");
   for (const store of [file, url]) {
     for (
-      const words of [["list"], ["counts"], ["check", machines], [
-        "retry",
-        "--all",
-        "order",
-      ]]
+      const words of [
+        ["list"],
+        ["counts"],
+        ["check", machines],
+        ["retry", "--all", "order"],
+      ]
     ) {
       assert.match(await durable(...words, "--store", store), /has no tables/);
     }

@@ -136,10 +136,10 @@ Deno.test("endless attempts leave the events in the history", async () => {
   await sim.settle(node.actor("order", "1").ask({ type: "pay" }));
   await sim.advanceAsync(30_000);
   const history = await historyOf(store, "order/1");
-  assert.deepEqual([history[1], history.at(-1)!.attempt], [
-    { type: "pay" },
-    256,
-  ]);
+  assert.deepEqual(
+    [history[1], history.at(-1)!.attempt],
+    [{ type: "pay" }, 256],
+  );
 });
 
 Deno.test("a recovery is in the history once, and the work has a new node and start", async () => {
@@ -190,10 +190,13 @@ Deno.test("the oldest actor of each state is found beyond the first page, and no
       };
     }));
     const { actors, isComplete } = await findOldest(store, "order");
-    assert.deepEqual([actors.map(({ id }) => id), isComplete], [[
-      "order/5498",
-      "order/5499",
-    ], true]);
+    assert.deepEqual(
+      [actors.map(({ id }) => id), isComplete],
+      [[
+        "order/5498",
+        "order/5499",
+      ], true],
+    );
   }
   await Deno.remove(folder, { recursive: true });
 });

@@ -108,10 +108,10 @@ Deno.test("a flood of events for one type stays in the store, and wake-ups leave
     { length: 3_000 },
     (_, key) => wakeups.now(`m/${key}`, true),
   );
-  assert.deepEqual([taken.indexOf(false), wakeups.now("other/1", true)], [
-    2_564,
-    true,
-  ]);
+  assert.deepEqual(
+    [taken.indexOf(false), wakeups.now("other/1", true)],
+    [2_564, true],
+  );
   for (let left = 100; left > 0; left--) await Promise.resolve();
   assert.equal(log.length, 512);
   await clock.advanceAsync(10);

@@ -18,23 +18,26 @@ class Payments extends Replicas {
       if (this.isFailing) return Promise.reject(new Error("504"));
       return new Promise((done) => this.sim.clock.setTimeout(done, 60_000));
     });
-    const machine = createMachine({
-      version: src,
-      context: ({ input }) => ({ key: input, tenant: "t" }),
-      initial: "paying",
-      on: { forget: { actions: assign({ tenant: undefined }) } },
-      states: {
-        paying: {
-          invoke: {
-            id: "payment",
-            src,
-            input: ({ context }) => context.key,
-            onDone: "paid",
+    const machine = createMachine(
+      {
+        version: src,
+        context: ({ input }) => ({ key: input, tenant: "t" }),
+        initial: "paying",
+        on: { forget: { actions: assign({ tenant: undefined }) } },
+        states: {
+          paying: {
+            invoke: {
+              id: "payment",
+              src,
+              input: ({ context }) => context.key,
+              onDone: "paid",
+            },
           },
+          paid: {},
         },
-        paid: {},
       },
-    }, { actors: { [src]: work } });
+      { actors: { [src]: work } },
+    );
     const node = await this.start();
     node.host("payment", machine, options as never);
     await this.sim.advanceAsync(600);
@@ -125,15 +128,18 @@ Deno.test("the callback of a parked actor stops when it gives up its place", asy
   const pay = fromPromise(() =>
     attempts++ ? Promise.resolve() : Promise.reject(new Error("504"))
   );
-  const machine = createMachine({
-    context: ({ input }) => ({ key: input }),
-    invoke: { src: "listen", input: ({ context }) => context.key },
-    initial: "open",
-    states: {
-      open: { on: { pay: "paying" } },
-      paying: { invoke: { src: "pay" } },
+  const machine = createMachine(
+    {
+      context: ({ input }) => ({ key: input }),
+      invoke: { src: "listen", input: ({ context }) => context.key },
+      initial: "open",
+      states: {
+        open: { on: { pay: "paying" } },
+        paying: { invoke: { src: "pay" } },
+      },
     },
-  }, { actors: { listen, pay } });
+    { actors: { listen, pay } },
+  );
   const node = await all.start();
   node.host("till", machine, { work: { listen: one, pay: { attempts: 1 } } });
   const a = node.actor("till", "a"), b = node.actor("till", "b");
@@ -162,14 +168,15 @@ Deno.test("the work of child machines keeps its limit, key and effect id through
       clock.setTimeout(() => isKnown ? done() : fail(new Error("504")), 1_000)
     );
   });
-  const part = createMachine({ invoke: { src: "pay", input: "shop" } }, {
-    actors: { pay },
-  });
+  const part = createMachine(
+    { invoke: { src: "pay", input: "shop" } },
+    { actors: { pay } },
+  );
   const region = { invoke: { src: "part" } };
-  const machine = createMachine({
-    type: "parallel",
-    states: { a: region, b: region, c: region },
-  }, { actors: { part } });
+  const machine = createMachine(
+    { type: "parallel", states: { a: region, b: region, c: region } },
+    { actors: { part } },
+  );
   const host = async (): Promise<Node> => {
     const node = await all.start();
     node.host("order", machine, {

@@ -38,17 +38,21 @@ function setUp(keys = ["a"]) {
       return !given.isLosing;
     },
   };
-  const queue = new WorkQueue("m/w", { concurrency: 2 }, {
-    clock,
-    store: store as never,
-    lease: { id: "a.1", others: [], isSure: true },
-    host: {
-      isTaking: true,
-      prepare: () => Promise.resolve(),
-      grant: (id) => Promise.resolve(log.push(id) > 0),
+  const queue = new WorkQueue(
+    "m/w",
+    { concurrency: 2 },
+    {
+      clock,
+      store: store as never,
+      lease: { id: "a.1", others: [], isSure: true },
+      host: {
+        isTaking: true,
+        prepare: () => Promise.resolve(),
+        grant: (id) => Promise.resolve(log.push(id) > 0),
+      },
+      hurry() {},
     },
-    hurry() {},
-  });
+  );
   const round = async () => {
     log.length = 0;
     const pauseMs = await queue.dispatch(true);
@@ -109,9 +113,12 @@ Deno.test("a round that a later one has overtaken writes nothing, and its old ne
   state.hasWaiting = false;
   await round();
   late.resolve(old);
-  assert.deepEqual([await overtaken, log, queue.reservation.isClear], [0, [
-    "search",
-  ], true]);
+  assert.deepEqual(
+    [await overtaken, log, queue.reservation.isClear],
+    [0, [
+      "search",
+    ], true],
+  );
 });
 
 Deno.test("a round reads only as many keys as it needs, and takes no more than its page or a key's limit allows", async () => {

@@ -36,10 +36,11 @@ function signalling(signal: string): string {
 }
 
 for (
-  const [program, signal] of [["counter/host", "SIGINT"], [
-    "chat/chat",
-    "SIGTERM",
-  ], ["order/shop", "SIGINT"]] as const
+  const [program, signal] of [
+    ["counter/host", "SIGINT"],
+    ["chat/chat", "SIGTERM"],
+    ["order/shop", "SIGINT"],
+  ] as const
 ) {
   Deno.test(`example: ${program} stops in order if ${signal} comes twice`, {
     ignore,

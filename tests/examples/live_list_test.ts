@@ -95,11 +95,10 @@ Deno.test(`the list of ${lots} lots is right after a bid, deletions and the deat
   await sim.advanceAsync(20_000);
   await remove(50);
   const { rows } = await expectList();
-  assert.deepEqual([rows[0]!.title, rows[0]!.cents, rows[100]!.state], [
-    `Lot ${lots}`,
-    700,
-    "unsold",
-  ]);
+  assert.deepEqual(
+    [rows[0]!.title, rows[0]!.cents, rows[100]!.state],
+    [`Lot ${lots}`, 700, "unsold"],
+  );
   await sim.settle(node.stop());
 });
 

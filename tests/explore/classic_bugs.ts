@@ -80,10 +80,10 @@ export const bugs: Record<string, Program> = {
     );
     await request((node) => node.actor("order", "1").create());
     await eventually(async ({ a: node }) =>
-      assert.deepEqual([(await stateOf(node, "order")).value, charges.size], [
-        "paid",
-        1,
-      ])
+      assert.deepEqual(
+        [(await stateOf(node, "order")).value, charges.size],
+        ["paid", 1],
+      )
     );
   },
 
@@ -117,10 +117,10 @@ export const bugs: Record<string, Program> = {
     );
     await request((node) => node.actor("order", "1").create());
     await eventually(async ({ a: node }) =>
-      assert.deepEqual([(await stateOf(node, "order")).value, charges.size], [
-        "paid",
-        1,
-      ])
+      assert.deepEqual(
+        [(await stateOf(node, "order")).value, charges.size],
+        ["paid", 1],
+      )
     );
   },
 
@@ -170,9 +170,10 @@ export const bugs: Record<string, Program> = {
     );
     const told = await request(async (node) => {
       try {
-        await node.actor("account", "1").ask({ type: "add", cents: 5 }, {
-          id: "a",
-        });
+        await node.actor("account", "1").ask(
+          { type: "add", cents: 5 },
+          { id: "a" },
+        );
         return 5;
       } catch (error) {
         if (fixed) throw error;
@@ -329,11 +330,14 @@ export const bugs: Record<string, Program> = {
           "ship",
           fromSteps(async ({ step }) => {
             const code = fixed ? await step("code", () => ++serial) : ++serial;
-            await step("label", ({ id }) =>
-              call("carrier", () => labels.set(id, code).size));
-            await step("mail", ({ id }) =>
-              call("mail", () =>
-                mails.set(id, code).size));
+            await step(
+              "label",
+              ({ id }) => call("carrier", () => labels.set(id, code).size),
+            );
+            await step(
+              "mail",
+              ({ id }) => call("mail", () => mails.set(id, code).size),
+            );
           }),
         )),
     );
@@ -416,9 +420,10 @@ export const bugs: Record<string, Program> = {
     );
     for (const version of [1, 2]) {
       await request((node) =>
-        node.actor("page", "1").ask({ type: "edit", version }, {
-          id: `${version}`,
-        })
+        node.actor("page", "1").ask(
+          { type: "edit", version },
+          { id: `${version}` },
+        )
       );
       await sleep(2_000);
     }
@@ -481,9 +486,10 @@ export const bugs: Record<string, Program> = {
     await Promise.all(
       ["incomplete", "active"].map((status, at) =>
         request((node) =>
-          node.actor("plan", "1").ask({ type: "hook", status, at }, {
-            id: status,
-          })
+          node.actor("plan", "1").ask(
+            { type: "hook", status, at },
+            { id: status },
+          )
         )
       ),
     );

@@ -177,9 +177,10 @@ const kitchen = (batches: string[][]): Test => (start) => {
         await it.request((node) =>
           Promise.all(
             types.map((type) =>
-              node.actor("order", `${at % 2}`).ask({ type }, {
-                id: `${type} ${at}`,
-              })
+              node.actor("order", `${at % 2}`).ask(
+                { type },
+                { id: `${type} ${at}` },
+              )
             ),
           )
         );
@@ -192,9 +193,13 @@ const kitchen = (batches: string[][]): Test => (start) => {
 };
 
 Deno.test("a kill follows the first write of each kind of event, whatever its key or batch", async () => {
-  const test = kitchen([["step1"], ["step1"], ["step2"], ["fire", "step1"], [
-    "step2",
-  ]]);
+  const test = kitchen([
+    ["step1"],
+    ["step1"],
+    ["step2"],
+    ["fire", "step1"],
+    ["step2"],
+  ]);
   const calm = await new Run({ seed: 1, faults: [] }, 60_000).play(test);
   const stepsFor = (options: object) =>
     killsAfterWrites(calm, exploreOptionsOf(options)).map(textOfPlan);

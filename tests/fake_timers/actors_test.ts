@@ -136,13 +136,17 @@ for (const style of ["FakeTime", "Vitest"] as const) {
       using time = fake(style);
       await using node = await start();
       node.host("relay", relay([60_000]));
-      const api = serve(node, {
-        relay: {
-          events: ["go"],
-          authorize: () => true,
-          view: ({ value }) => ({ value }),
+      const api = serve(
+        node,
+        {
+          relay: {
+            events: ["go"],
+            authorize: () => true,
+            view: ({ value }) => ({ value }),
+          },
         },
-      }, { batches });
+        { batches },
+      );
       const client = connect<typeof api>("http://localhost/api", {
         fetch: (url, init) => api(new Request(url, init)),
       });

@@ -160,11 +160,10 @@ class Story {
       }
       return post.call(this, text);
     }
-    return replaced([store, "append", loggedAppend], [
-      Peer.prototype,
-      "post",
-      loggedPost,
-    ]);
+    return replaced(
+      [store, "append", loggedAppend],
+      [Peer.prototype, "post", loggedPost],
+    );
   }
 
   /** The near node runs the actor. */

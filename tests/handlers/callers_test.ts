@@ -46,9 +46,12 @@ testPages(
       );
     assert.equal(await cluster.settle(actor.ask({ type: "call" })), "hello");
     for (
-      const [type, given] of [["buy", "sold_out"], ["order", {
-        missing: 3,
-      }]] as const
+      const [type, given] of [
+        ["buy", "sold_out"],
+        ["order", {
+          missing: 3,
+        }],
+      ] as const
     ) {
       const { code, reason } = await errorOf(type);
       assert.deepEqual([code, reason], ["refused", given]);

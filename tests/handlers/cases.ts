@@ -180,10 +180,13 @@ test(
     const forward = { actions: forwardTo("child") } as any;
     const { actor } = await alone(
       cluster,
-      createMachine({
-        invoke: { id: "child", src: "child" },
-        on: { no: forward, slow: forward },
-      }, { actors: { child } }),
+      createMachine(
+        {
+          invoke: { id: "child", src: "child" },
+          on: { no: forward, slow: forward },
+        },
+        { actors: { child } },
+      ),
     );
     assert.deepEqual(
       await askAll(cluster, actor, ["slow", "no", "slow"]),

@@ -114,20 +114,23 @@ testKinds(
 );
 
 function parentOf(child: any) {
-  return createMachine({
-    initial: "open",
-    states: {
-      open: {
-        invoke: { id: "child", src: "child", onError: {} },
-        on: {
-          get: { actions: forwardTo("child") },
-          close: "closed",
-          fail: { actions: assign(fail) },
+  return createMachine(
+    {
+      initial: "open",
+      states: {
+        open: {
+          invoke: { id: "child", src: "child", onError: {} },
+          on: {
+            get: { actions: forwardTo("child") },
+            close: "closed",
+            fail: { actions: assign(fail) },
+          },
         },
+        closed: {},
       },
-      closed: {},
     },
-  }, { actors: { child } });
+    { actors: { child } },
+  );
 }
 
 function fail(): never {
@@ -195,10 +198,13 @@ testKinds(
     const child = createMachine({ on: { get: { actions: assign(fail) } } });
     const answerLater = ({ event: { reply } }: any) =>
       void cluster.sleep(100).then(() => reply("answer"));
-    const parent = createMachine({
-      invoke: { id: "child", src: "child", onError: {} },
-      on: { get: { actions: [answerLater, forwardTo("child")] } },
-    }, { actors: { child } });
+    const parent = createMachine(
+      {
+        invoke: { id: "child", src: "child", onError: {} },
+        on: { get: { actions: [answerLater, forwardTo("child")] } },
+      },
+      { actors: { child } },
+    );
     const { actor } = await alone(cluster, parent);
     assert.deepEqual(await cluster.outcomes([actor.ask({ type: "get" })]), [
       "answer",

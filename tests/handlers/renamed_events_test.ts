@@ -81,9 +81,10 @@ const seatOf = (expire: string, on = {}) =>
   });
 
 const parentOf = (child: object, hold: object) =>
-  createMachine({ invoke: { id: "child", src: "child" }, on: { hold } }, {
-    actors: { child: createMachine(child) },
-  });
+  createMachine(
+    { invoke: { id: "child", src: "child" }, on: { hold } },
+    { actors: { child: createMachine(child) } },
+  );
 
 const timers = {
   "was renamed": [1, seatOf("expire"), seatOf("lapse")],

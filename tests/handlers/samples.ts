@@ -35,9 +35,10 @@ export function tellerWith(withdrawn: (id: string) => unknown = () => {}) {
         const node = nodeOf<{ account: ByKey<typeof account> }>(self);
         const left = await step("withdraw", async ({ id }) => {
           const left = await answerOf(
-            node.actor("account", from).ask({ type: "withdraw", cents }, {
-              id,
-            }),
+            node.actor("account", from).ask(
+              { type: "withdraw", cents },
+              { id },
+            ),
           );
           await withdrawn(id);
           return left;

@@ -87,11 +87,10 @@ export class Actors implements AsyncDisposable {
     assert.equal((await caller.status).code, 0);
     const result: Result = JSON.parse(caller.lines.at(-1)!);
     const { lost, repeated, errors, acknowledged } = result;
-    assert.deepEqual({ lost, repeated, errors }, {
-      lost: [],
-      repeated: 0,
-      errors: [],
-    });
+    assert.deepEqual(
+      { lost, repeated, errors },
+      { lost: [], repeated: 0, errors: [] },
+    );
     assert.ok(acknowledged > 100, `${acknowledged} events`);
     return { ...result, repeatedRuns: await this.#checkWork() };
   }

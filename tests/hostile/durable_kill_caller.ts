@@ -43,9 +43,10 @@ async function call(): Promise<Result> {
     while (performance.now() < endMs) {
       const id = ++last, startedMs = performance.now();
       try {
-        const answer = await actors[key]!.ask({ type: "add", id }, {
-          timeoutMs,
-        });
+        const answer = await actors[key]!.ask(
+          { type: "add", id },
+          { timeoutMs },
+        );
         if (answer === id) acknowledged[key]!.push(id);
         else errors.push(`${answer} instead of ${id}`);
       } catch (error) {

@@ -15,11 +15,14 @@ async function device(lease_ms: number) {
   const folder = await Deno.makeTempDir(), store = `${folder}/door.db`;
   stack.defer(() => Deno.remove(folder, { recursive: true }));
   const work = fromPromise(() => new Promise(() => seen.push("work")));
-  const door = createMachine({
-    context: { note: "" },
-    invoke: { src: "work" },
-    on: { write: { actions: assign({ note: ({ event }) => event.note }) } },
-  }, { actors: { work } });
+  const door = createMachine(
+    {
+      context: { note: "" },
+      invoke: { src: "work" },
+      on: { write: { actions: assign({ note: ({ event }) => event.note }) } },
+    },
+    { actors: { work } },
+  );
   const start = async () => {
     const durable = { store, lease_ms };
     const node = stack.use(

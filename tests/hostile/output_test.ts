@@ -101,8 +101,8 @@ Deno.test("a program that uses the library continues while its standard error is
   await pipe.file.write(new Uint8Array(pipeBytes));
   const program = `
     import { startNode } from ${
-    JSON.stringify(new URL("../../mod.ts", import.meta.url))
-  };
+      JSON.stringify(new URL("../../mod.ts", import.meta.url))
+    };
     const node = await startNode({
       name: "a@127.0.0.1",
       topologies: {},
@@ -129,9 +129,9 @@ Deno.test("output that meets a full pipe at its end isn't given up, as it would 
   const program = `
     import process from "node:process";
     import { outputOf } from "${new URL(
-    "../../src/ports/output.ts",
-    import.meta.url,
-  )}";
+      "../../src/ports/output.ts",
+      import.meta.url,
+    )}";
     // On Node, the first use of the stream makes the pipe non-blocking.
     void process.stdout.writable;
     {

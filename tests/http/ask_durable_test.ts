@@ -5,9 +5,13 @@ import { as, RestWorld, users } from "./rest_world.ts";
 
 Deno.test("REST reaches a durable actor by key, and succeeds only once the event is stored", async () => {
   const store = new MemoryStore();
-  const world = await RestWorld.start(users, undefined, undefined, {}, {
-    durable: { store },
-  });
+  const world = await RestWorld.start(
+    users,
+    undefined,
+    undefined,
+    {},
+    { durable: { store } },
+  );
   world.node.host("account", account);
   const deposit = { type: "deposit", cents: 5 };
   const post = (path: string, json: object = deposit, id?: string) =>

@@ -37,10 +37,13 @@ Deno.test("ask returns an actor's reply, or its snapshot if the event has no rep
 Deno.test("ask finds an actor on another node by its name, unless two nodes use it", async () => {
   const sim = simulation({ seed: 1 });
   const start = (address: string) =>
-    RestWorld.start(users, sim, address, {}, {
-      name: `web@${address}`,
-      distribution: { cookie: "monster" },
-    });
+    RestWorld.start(
+      users,
+      sim,
+      address,
+      {},
+      { name: `web@${address}`, distribution: { cookie: "monster" } },
+    );
   await using one = await start("10.0.0.1");
   await using other = await start("10.0.0.2");
   await one.done(one.node.connect(other.node.name));

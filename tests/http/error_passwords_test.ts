@@ -303,10 +303,11 @@ Deno.test("what an actor waits for keeps the ids of its relatives", () => {
 });
 
 Deno.test("callers and onError get the whole error", async () => {
-  const { sim, members: [{ node }] } = await cluster(1, { seed: 1 }, {
-    topologies: {},
-    durable: { store: new MemoryStore() },
-  });
+  const { sim, members: [{ node }] } = await cluster(
+    1,
+    { seed: 1 },
+    { topologies: {}, durable: { store: new MemoryStore() } },
+  );
   const loader = node.spawn(
     "loader",
     createMachine({ on: { go: { actions: fail } } }),
@@ -359,10 +360,11 @@ Deno.test("a report hides the password in a caller's reason, wherever that was c
 });
 
 Deno.test("a parked actor's password reaches no event and no problem", async () => {
-  const { sim, members: [{ node, events }] } = await cluster(1, { seed: 1 }, {
-    topologies: {},
-    durable: { store: new MemoryStore() },
-  });
+  const { sim, members: [{ node, events }] } = await cluster(
+    1,
+    { seed: 1 },
+    { topologies: {}, durable: { store: new MemoryStore() } },
+  );
   const src = fromPromise(() => Promise.resolve().then(fail));
   const machine = createMachine({
     invoke: { src },

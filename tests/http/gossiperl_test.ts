@@ -274,10 +274,12 @@ Deno.test("PUT of one setting returns 202 with its name", async () => {
 Deno.test("PUT of one setting that is invalid, unknown or fixed returns 409", async () => {
   await using world = await RestWorld.start();
   const token = await world.overlay();
-  const wrong = [["port", "7000"], ["quarantine_after", '"x"'], [
-    "nonsense",
-    "1",
-  ], ["__proto__", "{}"]];
+  const wrong = [
+    ["port", "7000"],
+    ["quarantine_after", '"x"'],
+    ["nonsense", "1"],
+    ["__proto__", "{}"],
+  ];
   for (const [setting, body] of wrong) {
     const { status, text } = await world.ask(
       "PUT",
@@ -327,13 +329,16 @@ Deno.test("GET /configuration returns every setting and no secret", async () => 
   });
   assert.equal(configuration.incoming_data_buffer_size, 16_777_216);
   const { ip, ip_hint, iface, rack_name, racks } = configuration;
-  assert.deepEqual({ ip, ip_hint, iface, rack_name, racks }, {
-    ip: "0.0.0.0",
-    ip_hint: "undefined",
-    iface: "undefined",
-    rack_name: "default",
-    racks: { default: [] },
-  });
+  assert.deepEqual(
+    { ip, ip_hint, iface, rack_name, racks },
+    {
+      ip: "0.0.0.0",
+      ip_hint: "undefined",
+      iface: "undefined",
+      rack_name: "default",
+      racks: { default: [] },
+    },
+  );
   for (const hidden of [key, "hush-a-bye"]) assert(!text.includes(hidden));
 });
 
@@ -408,11 +413,10 @@ Deno.test("GET /statistics knows every window of gossiperl, and returns 412 for 
       { as: token },
     );
     assert.equal(status, 200);
-    assert.deepEqual([json.overlay, json.window, json.enabled], [
-      "office",
-      window,
-      true,
-    ]);
+    assert.deepEqual(
+      [json.overlay, json.window, json.enabled],
+      ["office", window, true],
+    );
     assert(JSON.parse(json.statistics)["digest-out"].sum_packets > 0);
   }
   for (const window of ["2d", "__proto__", "constructor"]) {
@@ -632,10 +636,11 @@ Deno.test("an unknown overlay returns 404, and an unsupported method 405 with th
     assert.equal((await world.ask("GET", path, { as: as.rest })).status, 404);
   }
   for (
-    const [method, path] of [["PUT", "/overlays/x"], [
-      "PUT",
-      "/overlays/x/port",
-    ], ["POST", "/digest/x"]] as const
+    const [method, path] of [
+      ["PUT", "/overlays/x"],
+      ["PUT", "/overlays/x/port"],
+      ["POST", "/digest/x"],
+    ] as const
   ) {
     const { status } = await world.ask(method, path, {
       as: as.rest,

@@ -24,9 +24,13 @@ const kinds = {
 } as const;
 
 async function restWith(options: object) {
-  const world = await RestWorld.start(users, undefined, undefined, {}, {
-    durable: { store: new MemoryStore() },
-  });
+  const world = await RestWorld.start(
+    users,
+    undefined,
+    undefined,
+    {},
+    { durable: { store: new MemoryStore() } },
+  );
   world.node.host("account", account, options);
   const own = world.node.actor("account", "1");
   return {

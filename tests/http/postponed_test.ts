@@ -12,10 +12,13 @@ const stores = {
 
 for (const kind of kinds) {
   Deno.test(`REST refuses an ask to a full actor with 503, and withdraws one whose connection closes or times out (${kind})`, async () => {
-    await using world = await RestWorld.start(users, undefined, undefined, {}, {
-      durable: { store: new MemoryStore() },
-      warnings: false,
-    });
+    await using world = await RestWorld.start(
+      users,
+      undefined,
+      undefined,
+      {},
+      { durable: { store: new MemoryStore() }, warnings: false },
+    );
     if (kind === "named") world.node.spawn("shop", shop, { postponedMax: 3 });
     else world.node.host("shop", shop, { ...stores[kind], postponedMax: 3 });
     const path = `/v1/actors/shop/ask?${

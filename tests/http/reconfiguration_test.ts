@@ -175,13 +175,16 @@ Deno.test("a refused file changes nothing, whether a setting or the system refus
           ...other.overlays,
           last: office({ port: 9_998, multicast: { ip: "239.1.2.3" } }),
         };
-        const theirs = place.sim.host(hostAddress).udp.open({
-          address: "127.0.0.1",
-          port: 9_999,
-          shared: false,
-          broadcast: false,
-          receiveBytesMax: 100,
-        }, { bound() {}, datagram() {}, failed() {} });
+        const theirs = place.sim.host(hostAddress).udp.open(
+          {
+            address: "127.0.0.1",
+            port: 9_999,
+            shared: false,
+            broadcast: false,
+            receiveBytesMax: 100,
+          },
+          { bound() {}, datagram() {}, failed() {} },
+        );
         const [problem] = messagesOf(await place.apply({ ...other, overlays }));
         assert.match(problem!, /port 9999 is already in use/);
         theirs.close();
@@ -250,10 +253,10 @@ Deno.test("a new overlay can use the port of one that the file no longer has", a
     overlays: { b: office({ multicast: { ip: "239.1.2.9" } }) },
   });
   assert(result.ok, JSON.stringify(result));
-  assert.deepEqual([...result.changes], [["overlays.a", "stop"], [
-    "overlays.b",
-    "start",
-  ]]);
+  assert.deepEqual(
+    [...result.changes],
+    [["overlays.a", "stop"], ["overlays.b", "start"]],
+  );
   assert.deepEqual(place.node.overlays.names(), ["b"]);
 });
 
@@ -364,11 +367,10 @@ Deno.test("a file changes an overlay that has only a key, and gives it a port", 
   const shown = () => running.node.overlays.settings("town");
   const { member_name } = shown();
   await running.apply({ overlays: { town: { ...town, quarantine_after: 9 } } });
-  assert.deepEqual([
-    shown().quarantine_after,
-    shown().member_name,
-    shown().cipher,
-  ], [9, member_name, "aes-256-gcm"]);
+  assert.deepEqual(
+    [shown().quarantine_after, shown().member_name, shown().cipher],
+    [9, member_name, "aes-256-gcm"],
+  );
   const place = { port: 7000, multicast: { ip: "239.1.1.1" } };
   await running.apply({ overlays: { town: { ...town, ...place } } });
   assert.equal(shown().port, 7000);

@@ -108,11 +108,14 @@ export class RestWorld implements AsyncDisposable {
     services: NodeServices = {},
   ): Promise<RestWorld> {
     const events: NodeEvent[] = [];
-    const starting = runNode({ topologies, http, ...more }, {
-      world: { ...sim.host(address), http: granting },
-      onEvent: (event) => events.push(event),
-      ...services,
-    });
+    const starting = runNode(
+      { topologies, http, ...more },
+      {
+        world: { ...sim.host(address), http: granting },
+        onEvent: (event) => events.push(event),
+        ...services,
+      },
+    );
     const node = await settled(sim, starting);
     return new RestWorld(sim, node, events);
   }

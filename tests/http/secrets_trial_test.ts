@@ -252,14 +252,20 @@ async function plant(world: RestWorld): Promise<void> {
 Deno.test("the read token sees no Secret and no bytes, in any kind of actor and on any route", async () => {
   const sim = simulation({ seed: 1 }), store = new MemoryStore();
   const start = (name: string, address: string) =>
-    RestWorld.start(users, sim, address, {}, {
-      name: `${name}@${address}`,
-      warnings: false,
-      recent_details: true,
-      distribution: { cookie: "biscuit" },
-      durable: { store },
-      overlays: { office: { ...office, member_name: name } },
-    });
+    RestWorld.start(
+      users,
+      sim,
+      address,
+      {},
+      {
+        name: `${name}@${address}`,
+        warnings: false,
+        recent_details: true,
+        distribution: { cookie: "biscuit" },
+        durable: { store },
+        overlays: { office: { ...office, member_name: name } },
+      },
+    );
   const host = await start("host", "10.0.0.1"),
     caller = await start("caller", "10.0.0.2");
   await host.done(host.node.connect(caller.node.name));

@@ -202,9 +202,13 @@ Deno.test("restarting an actor by request doesn't count towards the restart limi
 Deno.test("a node is live when it responds, and ready when its sockets are open", async () => {
   const sim = simulation({ seed: 5 });
   const lan = { multicast_addr: "233.252.1.32", if_addr: "192.0.2.1" };
-  await using world = await RestWorld.start(users, sim, "10.0.0.1", { lan }, {
-    wait_for_network: true,
-  });
+  await using world = await RestWorld.start(
+    users,
+    sim,
+    "10.0.0.1",
+    { lan },
+    { wait_for_network: true },
+  );
   assert.equal((await world.ask("GET", "/livez")).status, 200);
   const { status, json } = await world.ask("GET", "/readyz");
   assert.equal(status, 503);

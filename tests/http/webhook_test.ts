@@ -7,9 +7,13 @@ const HOUR_MS = 3_600_000;
 
 /** Delivers a webhook of 5 cents twice, with many other requests and six hours between, and returns the balance. */
 async function afterRedelivery(options: object): Promise<number> {
-  await using world = await RestWorld.start(users, undefined, undefined, {}, {
-    durable: { store: new MemoryStore() },
-  });
+  await using world = await RestWorld.start(
+    users,
+    undefined,
+    undefined,
+    {},
+    { durable: { store: new MemoryStore() } },
+  );
   world.node.host("account", account, options);
   const post = (call: string, json: object, id: string) =>
     world.ask("POST", `/v1/actors/account/${call}?key=shop`, {

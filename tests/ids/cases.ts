@@ -205,14 +205,17 @@ test(
         on: {
           noise: { actions: assign({}) },
           rejected: { actions: [book, fail] },
-          dropped: [{ guard: () => false, actions: balance }, {
-            actions: book,
-          }],
+          dropped: [
+            { guard: () => false, actions: balance },
+            { actions: book },
+          ],
         },
       } as any),
     );
-    const askBoth =
-      async () => [await ask("rejected", "a"), await ask("dropped", "b")];
+    const askBoth = async () => [
+      await ask("rejected", "a"),
+      await ask("dropped", "b"),
+    ];
     for (const _ of [1, 2]) {
       assert.deepEqual(await askBoth(), [
         "No printer",
@@ -375,11 +378,10 @@ test(
 /** Pays twice with one id, as a rerun with a new time in its event does. */
 async function payTwice(self: any, id: string): Promise<void> {
   for (const atMs of [1, 2]) {
-    await nodeOf<any>(self).actor("till", "1").ask({
-      type: "pay",
-      cents: 5,
-      atMs,
-    }, { id });
+    await nodeOf<any>(self).actor("till", "1").ask(
+      { type: "pay", cents: 5, atMs },
+      { id },
+    );
   }
 }
 

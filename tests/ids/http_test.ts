@@ -98,9 +98,13 @@ testKinds(
 
 for (const query of ["", "?key=1"]) {
   Deno.test(`REST: an Idempotency-Key stands for one event (${query ? "durable" : "named"})`, async () => {
-    await using world = await RestWorld.start(users, undefined, undefined, {}, {
-      durable: { store: new MemoryStore() },
-    });
+    await using world = await RestWorld.start(
+      users,
+      undefined,
+      undefined,
+      {},
+      { durable: { store: new MemoryStore() } },
+    );
     if (query) world.node.host("till", till);
     else world.node.spawn("till", till);
     const post = (operation: string, json: object, id: string) =>

@@ -35,10 +35,13 @@ Deno.test("the digest of an event never changes, since stores have it", () => {
 
 Deno.test("a receipt of 0.13.0, which ends with spaces and tabs, matches any event", () => {
   for (
-    const [key, body] of [[keyOf(wanted), reply], [keptKeyOf(wanted)!, [
-      0,
-      reply,
-    ]]] as const
+    const [key, body] of [
+      [keyOf(wanted), reply],
+      [keptKeyOf(wanted)!, [
+        0,
+        reply,
+      ]],
+    ] as const
   ) {
     const bookkeeping = newBookkeeping("");
     const receipt = {
@@ -105,10 +108,9 @@ testKinds(
       Object.defineProperty(Receipts.prototype, "isFull", real)
     );
     Object.defineProperty(Receipts.prototype, "isFull", { get: () => true });
-    assert.deepEqual([
-      await ask("pay", "b"),
-      await ask("pay", "a"),
-      await ask("pay"),
-    ], ["busy", 5, 10]);
+    assert.deepEqual(
+      [await ask("pay", "b"), await ask("pay", "a"), await ask("pay")],
+      ["busy", 5, 10],
+    );
   },
 );

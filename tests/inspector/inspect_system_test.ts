@@ -220,9 +220,13 @@ Deno.test("the oldest session ends when there are too many", async () => {
 Deno.test("inspectSystem() throws without a token, also if its variable isn't set", () => {
   using program = inspectedProgram();
   for (
-    const options of [undefined, {}, { token: undefined }, { token: null }, {
-      token: true,
-    }]
+    const options of [
+      undefined,
+      {},
+      { token: undefined },
+      { token: null },
+      { token: true },
+    ]
   ) {
     assert.throws(() => inspectSystem(program.actor, options as never), {
       name: "TypeError",

@@ -134,8 +134,7 @@ Deno.test({
     const { prices, priceEvents } = actors;
     node.spawn("prices", prices, { erlang: priceEvents, global: "prices" });
   });
-  const ask = (request: string) =>
-    `try do
+  const ask = (request: string) => `try do
       GenServer.call({:global, :prices}, ${request})
     catch
       :exit, _ -> :exit

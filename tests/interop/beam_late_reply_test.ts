@@ -40,11 +40,10 @@ Deno.test({
   await beam.inbox("answers");
 
   for (
-    const [name, end, answer] of [["ann", "serve", /"ann"/], [
-      "bob",
-      "drop",
-      /:error/,
-    ]] as const
+    const [name, end, answer] of [
+      ["ann", "serve", /"ann"/],
+      ["bob", "drop", /:error/],
+    ] as const
   ) {
     await beam.eval(
       `spawn(fn -> send(:answers, ${

@@ -19,10 +19,13 @@ Deno.test({
     (path) => Deno.remove(path, { recursive: true }),
   );
   const { beam, rookery, nodeAtom } = made.use(
-    await connectedPair({}, {
-      command: [Deno.execPath(), "run", "-A", driver],
-      durable: { store: `${folder}/shops.db` },
-    }),
+    await connectedPair(
+      {},
+      {
+        command: [Deno.execPath(), "run", "-A", driver],
+        durable: { store: `${folder}/shops.db` },
+      },
+    ),
   );
   await rookery.run(
     async ({ node }, url) => (await import(url)).startShops(node),

@@ -87,12 +87,10 @@ Deno.test("errors of axios and fetch keep what went wrong, without any request",
     const { name, code, response } = await errorOf(() =>
       client.post("/", { secret })
     );
-    assert.deepEqual([name, code, response.status, response.data], [
-      "AxiosError",
-      "ERR_BAD_REQUEST",
-      402,
-      { reason: "no funds" },
-    ]);
+    assert.deepEqual(
+      [name, code, response.status, response.data],
+      ["AxiosError", "ERR_BAD_REQUEST", 402, { reason: "no funds" }],
+    );
     assert.equal(
       (await errorOf(() => client.get("/reset"))).code,
       "ECONNRESET",

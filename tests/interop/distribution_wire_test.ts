@@ -49,10 +49,10 @@ const plainFlags = mandatoryOtp26 | Flag.DIST_MONITOR |
   Flag.DIST_MONITOR_NAME | Flag.MANDATORY_25_DIGEST;
 
 for (
-  const [form, flags] of [["with all flags", allFlags], [
-    "with the flags that OTP requires",
-    plainFlags,
-  ]] as const
+  const [form, flags] of [
+    ["with all flags", allFlags],
+    ["with the flags that OTP requires", plainFlags],
+  ] as const
 ) {
   Deno.test({
     name: `OTP understands every message, ${form}`,

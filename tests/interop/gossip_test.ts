@@ -45,10 +45,10 @@ Deno.test(
     const { address, topology } = await node.waitFor("peer_alive", {
       node: "ex@10.77.0.2",
     });
-    assert.deepEqual({ address, topology }, {
-      address: "10.77.0.2",
-      topology: "gossip",
-    });
+    assert.deepEqual(
+      { address, topology },
+      { address: "10.77.0.2", topology: "gossip" },
+    );
     // Heartbeats are repeated.
     await peer.receivedFrom("rookery@10.77.0.1");
     assertNoCrash(node);

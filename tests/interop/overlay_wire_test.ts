@@ -182,11 +182,14 @@ for (const { family, group, loopback, iface, any, hops } of chosen) {
     const isOfA = ({ from }: DecodedDatagram) => addressesOfA.has(from);
     for (const datagram of toGroup) {
       const { ttl, fromPort, toPort } = datagram;
-      assert.deepEqual({ ttl, fromPort, toPort }, {
-        ttl: isOfA(datagram) ? hopsOfA : hopsOfB,
-        fromPort: port,
-        toPort: port,
-      });
+      assert.deepEqual(
+        { ttl, fromPort, toPort },
+        {
+          ttl: isOfA(datagram) ? hopsOfA : hopsOfB,
+          fromPort: port,
+          toPort: port,
+        },
+      );
     }
     for (
       const { payload, opened: { type, fields } } of [...toGroup, ...fromBridge]

@@ -148,10 +148,10 @@ Deno.test({
   await using host = await loneHost();
   await using one = NodeProcess.start(host, ["--no-gossip"]);
   const first = await one.waitFor("http_listening");
-  assert.deepEqual([first["scheme"], first["address"], first["port"]], [
-    ...["http", "127.0.0.1"],
-    8_080,
-  ]);
+  assert.deepEqual(
+    [first["scheme"], first["address"], first["port"]],
+    [...["http", "127.0.0.1"], 8_080],
+  );
   await using other = NodeProcess.start(host, ["--no-gossip"]);
   const second = await other.waitFor("http_listening");
   assert.equal(second["port"], 8_081, "the next free one");

@@ -198,9 +198,13 @@ Deno.test("a page follows its key through a move", async () => {
 });
 
 Deno.test("REST reaches a key, and /readyz waits for its host", async () => {
-  await using world = await RestWorld.start(users, undefined, undefined, {}, {
-    distribution: { cookie: "monster" },
-  });
+  await using world = await RestWorld.start(
+    users,
+    undefined,
+    undefined,
+    {},
+    { distribution: { cookie: "monster" } },
+  );
   assert.equal((await world.ask("GET", "/readyz")).status, 200);
   world.node.host("room", room, { store: false });
   assert.equal((await world.ask("GET", "/readyz")).status, 503);

@@ -70,10 +70,10 @@ Deno.test("after 5 s only keys go on: spawned actors stop, and durable ones are 
   ]);
   assert.deepEqual(all.seen("state_lost"), []);
   assert.equal(next.keyed.count("room"), keys.length);
-  assert.deepEqual([all.seen("actor_crashed"), all.seen("store_warning")], [
-    [],
-    [],
-  ]);
+  assert.deepEqual(
+    [all.seen("actor_crashed"), all.seen("store_warning")],
+    [[], []],
+  );
 });
 
 Deno.test("keys that move after 5 s still reach durable actors", async () => {

@@ -79,9 +79,11 @@ Deno.test("host lists what is wrong with its options", async () => {
 
 Deno.test("methods that need a store say so", async () => {
   await using all = new Nodes();
-  const node = await all.host(room, {}, {
-    durable: { store: new MemoryStore() },
-  });
+  const node = await all.host(
+    room,
+    {},
+    { durable: { store: new MemoryStore() } },
+  );
   const actor = node.actor("room", "1");
   const text = (name: string) => ({
     message: `${name} needs a store, but room is hosted with store: false`,

@@ -122,13 +122,17 @@ Deno.test("a key remembers a limited number of requests and senders", () => {
   receipts.end(requests[0]!, "snapshot", 0);
   receipts.end(requests[1]!, [3, "7"], 0);
   const moved = new Receipts(receipts.packed());
-  assert.deepEqual(["0", "1", "2"].map((id) => moved.find(id)), [undefined, [
-    3,
-    "7",
-  ], [4, '"stopped",null']]);
-  assert.deepEqual([
-    moved.senders.isNew("1", 5),
-    moved.senders.isNew("1", 6),
-    moved.senders.isNew("0", 5),
-  ], [false, true, true]);
+  assert.deepEqual(["0", "1", "2"].map((id) => moved.find(id)), [
+    undefined,
+    [3, "7"],
+    [4, '"stopped",null'],
+  ]);
+  assert.deepEqual(
+    [
+      moved.senders.isNew("1", 5),
+      moved.senders.isNew("1", 6),
+      moved.senders.isNew("0", 5),
+    ],
+    [false, true, true],
+  );
 });

@@ -92,9 +92,10 @@ Deno.test("an actor that ends stops a child that it no longer lists, which plain
   });
   // The second child takes the place of the first among the children.
   const spawnWatch = spawnChild("watch", { id: "watch" });
-  const guard = createMachine({ entry: [spawnWatch, spawnWatch] }, {
-    actors: { watch },
-  });
+  const guard = createMachine(
+    { entry: [spawnWatch, spawnWatch] },
+    { actors: { watch } },
+  );
   const door = setup({ actors: { guard } }).createMachine({
     initial: "locked",
     states: {
@@ -124,23 +125,26 @@ Deno.test("an actor that ends before its start frees the system ids below it, wh
       stopChild("voice"),
     ],
   });
-  const game = createMachine({
-    context: { isTaken: false },
-    initial: "waiting",
-    states: {
-      waiting: { on: { join: "joining" } },
-      joining: { invoke: { src: "player" }, always: "refused" },
-      refused: {
-        on: {
-          look: {
-            actions: assign(({ system }) => ({
-              isTaken: !!system.get("voice"),
-            })),
+  const game = createMachine(
+    {
+      context: { isTaken: false },
+      initial: "waiting",
+      states: {
+        waiting: { on: { join: "joining" } },
+        joining: { invoke: { src: "player" }, always: "refused" },
+        refused: {
+          on: {
+            look: {
+              actions: assign(({ system }) => ({
+                isTaken: !!system.get("voice"),
+              })),
+            },
           },
         },
       },
     },
-  }, { actors: { player } });
+    { actors: { player } },
+  );
   const isTakenOn = async (node: any) => {
     node.actor("room", "1").send({ type: "look" });
     return (await contextOf(all, node)).isTaken;
@@ -225,10 +229,10 @@ Deno.test("long replies that keys remember don't make a batch too large", async 
   const next = await all.host(report, {}, settings);
   await all.settle(old.stop());
   assert.equal(next.keyed.count("room"), keys.length);
-  assert.deepEqual([all.seen("state_lost"), all.seen("state_warning")], [
-    [],
-    [],
-  ]);
+  assert.deepEqual(
+    [all.seen("state_lost"), all.seen("state_warning")],
+    [[], []],
+  );
 });
 
 for (const kind of ["key in memory", "durable actor", "named actor"]) {
@@ -253,11 +257,13 @@ async function notesAroundMove(kind: string, way: string): Promise<number[]> {
     on: { note: { actions: ({ event }) => void got.push(event.n) } },
   });
   if (kind === "named actor") home.spawn("hall", hall);
-  else {home.host(
+  else {
+    home.host(
       "hall",
       hall,
       kind === "durable actor" ? {} : { store: false },
-    );}
+    );
+  }
   const host = (node: any) => {
     const handle = kind === "named actor"
       ? node.actor("hall")
@@ -299,9 +305,11 @@ Deno.test("keys stay where they run if their new owner can't run them, and go to
   const current = await all.host(machineWith("editing")), keys = keysUpTo(20);
   const addAll = (node: any) =>
     all.settle(
-      Promise.all(keys.map(async (key) =>
-        (await node.actor("room", key).ask(add)).context.n
-      )),
+      Promise.all(
+        keys.map(async (key) =>
+          (await node.actor("room", key).ask(add)).context.n
+        ),
+      ),
     );
   await addAll(current);
   const rolledBack = await all.host(machineWith("open"));
@@ -312,17 +320,19 @@ Deno.test("keys stay where they run if their new owner can't run them, and go to
   assert.deepEqual(more, []);
   const next = await handOver(all, current, machineWith("editing"));
   assert.deepEqual(await addAll(rolledBack), keys.map(() => 3));
-  assert.deepEqual([next.keyed.count("room"), all.seen("state_lost")], [
-    20,
-    [],
-  ]);
+  assert.deepEqual(
+    [next.keyed.count("room"), all.seen("state_lost")],
+    [20, []],
+  );
 });
 
 Deno.test("a durable actor's event waits until a full host has room for its key", async () => {
   await using all = new Nodes();
-  const node = await all.host(room, { keysMax: 1, idleMs: 5_000 }, {
-    durable: { store: new MemoryStore() },
-  });
+  const node = await all.host(
+    room,
+    { keysMax: 1, idleMs: 5_000 },
+    { durable: { store: new MemoryStore() } },
+  );
   node.host("order", room);
   await contextOf(all, node, "other");
   const tell = { type: "tell", to: refTo("room", "1"), events: [add] };

@@ -11,15 +11,18 @@ import { saved, SavingNodes } from "./saved/nodes.ts";
 
 const bug = (): never => assert.fail("as ordered");
 
-const machine = createMachine({
-  context: { n: 0 },
-  on: {
-    add: { actions: "add" },
-    badGuard: { guard: bug, actions: "add" },
-    badAssign: { actions: ["add", assign(bug)] },
-    badAction: { actions: ["add", bug] },
+const machine = createMachine(
+  {
+    context: { n: 0 },
+    on: {
+      add: { actions: "add" },
+      badGuard: { guard: bug, actions: "add" },
+      badAssign: { actions: ["add", assign(bug)] },
+      badAction: { actions: ["add", bug] },
+    },
   },
-}, { actions: { add: assign({ n: ({ context }) => context.n + 1 }) } });
+  { actions: { add: assign({ n: ({ context }) => context.n + 1 }) } },
+);
 
 /** The options of `host`, by the heading of their column. */
 const kinds = {

@@ -7,10 +7,11 @@ import { connecting } from "../support/sim_distribution.ts";
 const machine = createMachine({ on: { move: { actions: () => {} } } });
 
 Deno.test("a call that lacks its key, or has one for a spawned actor, says so on each node", async () => {
-  const { sim, members } = await cluster(2, { seed: 1 }, {
-    ...connecting(),
-    durable: { store: new MemoryStore() },
-  });
+  const { sim, members } = await cluster(
+    2,
+    { seed: 1 },
+    { ...connecting(), durable: { store: new MemoryStore() } },
+  );
   members[0].node.host("room", machine, { store: false });
   members[0].node.host("order", machine);
   members[0].node.spawn("lamp", machine);

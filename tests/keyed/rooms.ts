@@ -27,10 +27,13 @@ export class Nodes {
   async start(settings: NodeSettings = connecting()): Promise<any> {
     const address = `10.0.0.${this.#nodes.length + 1}`;
     const node = await this.settle(
-      runNode({ name: `n@${address}`, topologies: {}, ...settings }, {
-        world: this.sim.host(address),
-        onEvent: (event) => this.events.push(event),
-      }),
+      runNode(
+        { name: `n@${address}`, topologies: {}, ...settings },
+        {
+          world: this.sim.host(address),
+          onEvent: (event) => this.events.push(event),
+        },
+      ),
     );
     this.#nodes.push(node);
     return node;

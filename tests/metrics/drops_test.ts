@@ -48,11 +48,10 @@ Deno.test("messages for an unreachable node are counted, and so are those that d
   const [dropped, ...others] = eventsOf(a, "message_dropped");
   assert.deepEqual(others, []);
   const { to, reason, count } = dropped!;
-  assert.deepEqual([to, reason, count], [
-    "nobody@10.0.0.77",
-    "not_connected",
-    waitingMax,
-  ]);
+  assert.deepEqual(
+    [to, reason, count],
+    ["nobody@10.0.0.77", "not_connected", waitingMax],
+  );
 });
 
 Deno.test("a program may send again when it learns that a message was dropped", async () => {

@@ -160,11 +160,13 @@ Deno.test({
 });
 
 Deno.test("certificates that are renewed on schedule cause no advice", () => {
-  const rows = [[1, 1, 0.4], [7, 24, 3], [90, 240, 160], [365, 360, 160], [
-    3_650,
-    170,
-    160,
-  ]] as const;
+  const rows = [
+    [1, 1, 0.4],
+    [7, 24, 3],
+    [90, 240, 160],
+    [365, 360, 160],
+    [3_650, 170, 160],
+  ] as const;
   for (const [days, quietHours, lateHours] of rows) {
     const http = [{ authority: undefined, fromMs: -days * dayMs, toMs: 0 }];
     const counts = [quietHours, lateHours].map((hoursLeft) =>
@@ -188,15 +190,18 @@ Deno.test("a stranger with TLS at the address of a stopped seed doesn't make bei
   const last = await start("10.0.0.2", { distribution });
   await sim.advanceAsync(10_000);
   await sim.settle(seed.stop());
-  sim.host("10.0.0.1").tcp.listen({ address: "10.0.0.1", port }, {
-    listening() {},
-    failed: ({ message }) => assert.fail(message),
-    accepted: (socket) => ({
-      received: () => void socket.write(Uint8Array.of(21, 3, 3, 0, 2, 2, 10)),
-      drained() {},
-      closed() {},
-    }),
-  });
+  sim.host("10.0.0.1").tcp.listen(
+    { address: "10.0.0.1", port },
+    {
+      listening() {},
+      failed: ({ message }) => assert.fail(message),
+      accepted: (socket) => ({
+        received: () => void socket.write(Uint8Array.of(21, 3, 3, 0, 2, 2, 10)),
+        drained() {},
+        closed() {},
+      }),
+    },
+  );
   assert((await problemsOn(0, last)).includes("warning alone: cluster"));
   await assert.rejects(sim.settle(last.connect(seed.name)), {
     reason: "tls_required",

@@ -11,13 +11,14 @@ const office = {
 
 Deno.test("datagrams between two nodes are counted by kind, and peers by state", async () => {
   const sim = simulation({ seed: 1 });
-  const a = await start({ name: "a@10.0.0.1", ...group({ announce: true }) }, {
-    sim,
-  });
-  const b = await start({ name: "b@10.0.0.2", ...group({ announce: true }) }, {
-    sim,
-    address: "10.0.0.2",
-  });
+  const a = await start(
+    { name: "a@10.0.0.1", ...group({ announce: true }) },
+    { sim },
+  );
+  const b = await start(
+    { name: "b@10.0.0.2", ...group({ announce: true }) },
+    { sim, address: "10.0.0.2" },
+  );
   sim.advance(20_000);
   const before = a.node.meter.text();
   assert(numberOf(before, datagrams("gossip", "in", "heartbeat")) > 2);

@@ -151,10 +151,10 @@ for (const kind of kinds) {
   Deno.test(`${kind}: remote calls see the host, and not the tenant who has connected`, async () => {
     await using stage = new Stage(kind);
     const distribution = { cookie: "test", epmd_port: freePort() };
-    const node = await stage.ready({}, {
-      name: "here@127.0.0.1",
-      distribution,
-    });
+    const node = await stage.ready(
+      {},
+      { name: "here@127.0.0.1", distribution },
+    );
     const other = await stage.start({
       name: "there@127.0.0.1",
       distribution,
@@ -162,10 +162,11 @@ for (const kind of kinds) {
     });
     await tenant.run("ann", () => node.connect(other.name));
     for (
-      const event of [{ type: "enter" }, { type: "add" }, {
-        type: "later",
-        ms: 20,
-      }]
+      const event of [
+        { type: "enter" },
+        { type: "add" },
+        { type: "later", ms: 20 },
+      ]
     ) {
       await asEach((by) =>
         stage.actor(other).ask({ ...event, by }, { timeoutMs: 60_000 })
@@ -183,10 +184,10 @@ for (const kind of ["keyed", "saved", "durable"] as const) {
     const options = kind === "durable" ? {} : { idleMs: 60_000 };
     const leaver = await stage.ready(options, { ...cluster, drain_ms: 300 });
     for (
-      const event of [{ type: "later", ms: 10_000 }, {
-        type: "start",
-        src: "callback",
-      }]
+      const event of [
+        { type: "later", ms: 10_000 },
+        { type: "start", src: "callback" },
+      ]
     ) {
       await stage.ask(leaver, "ann", event);
     }

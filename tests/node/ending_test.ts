@@ -152,10 +152,11 @@ Deno.test("listeners that throw stay, and their errors are reported once a secon
   const reported = reports.map((event) =>
     event.type === "listener_failed" ? [event.reason, event.count] : []
   );
-  assert.deepEqual(reported, [["not my day", 1], ["nor mine", 1], [
-    "not my day",
-    4,
-  ]]);
+  assert.deepEqual(reported, [
+    ["not my day", 1],
+    ["nor mine", 1],
+    ["not my day", 4],
+  ]);
 });
 
 Deno.test("a signal stops a node while it starts, and nothing is left", async () => {
@@ -163,18 +164,21 @@ Deno.test("a signal stops a node while it starts, and nothing is left", async ()
   const world = sim.host("10.0.0.1");
   let asked = 0;
   // An EPMD that accepts the connection but never answers, so that the start waits for it.
-  const silent = world.tcp.listen({ address: "0.0.0.0", port: 4369 }, {
-    listening: () => {},
-    failed: () => assert.fail("the port is free"),
-    accepted() {
-      asked++;
-      return {
-        received: () => {},
-        drained: () => {},
-        closed: () => void asked--,
-      };
+  const silent = world.tcp.listen(
+    { address: "0.0.0.0", port: 4369 },
+    {
+      listening: () => {},
+      failed: () => assert.fail("the port is free"),
+      accepted() {
+        asked++;
+        return {
+          received: () => {},
+          drained: () => {},
+          closed: () => void asked--,
+        };
+      },
     },
-  });
+  );
   const ending = new AbortController();
   const events: NodeEvent[] = [];
   const distribution = { cookie: "monster" };

@@ -21,9 +21,11 @@ async function setUp(store = new MemoryStore()) {
   node.host("report", createMachine({ on: { mail: { actions } } }));
   const schedule = (cron: string, zone = "UTC", key = "all") =>
     sim.settle(
-      node.actor("report", key).schedule("daily", { cron, zone }, {
-        type: "mail",
-      }),
+      node.actor("report", key).schedule(
+        "daily",
+        { cron, zone },
+        { type: "mail" },
+      ),
     );
   return {
     sim,
@@ -125,10 +127,10 @@ Deno.test("nodes that are named after 0.0.0.0 learn of that only if they can't c
     const sim = simulation({ seed: 1 }), nodes = [];
     const first = sim.host("10.0.0.1");
     for (
-      const [role, host] of [["web", first], [
-        "worker",
-        isApart ? sim.host("10.0.0.2") : first,
-      ]] as const
+      const [role, host] of [
+        ["web", first],
+        ["worker", isApart ? sim.host("10.0.0.2") : first],
+      ] as const
     ) {
       // The simulated network doesn't route 0.0.0.0 to the own host, so one of the two must have an address.
       const name = isApart || role === "web"

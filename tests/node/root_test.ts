@@ -40,11 +40,16 @@ const http: HttpNetwork = {
 
 Deno.test("a node with every part has the branches of the table, in its order", async () => {
   const sim = simulation({ seed: 1 });
-  const node = await sim.settle(runNode({
-    distribution: { cookie: "biscuit" },
-    http: { local_token: false },
-    durable: { store: new MemoryStore() },
-  }, { world: { ...sim.host("10.0.0.1"), http } }));
+  const node = await sim.settle(
+    runNode(
+      {
+        distribution: { cookie: "biscuit" },
+        http: { local_token: false },
+        durable: { store: new MemoryStore() },
+      },
+      { world: { ...sim.host("10.0.0.1"), http } },
+    ),
+  );
   assert.equal(branchOf(node.root, "keyed"), undefined);
   node.host("room", createMachine({}), { store: false });
   assert.deepEqual(idsBelow(node.root), declared);
@@ -56,10 +61,10 @@ Deno.test("a node with every part has the branches of the table, in its order", 
 Deno.test("a node without settings has the branches that need none, and at first only those that need no name", async () => {
   const sim = simulation({ seed: 1 });
   let root: AnyRef;
-  const starting = runNode({}, {
-    world: sim.host("10.0.0.1"),
-    onCreate: (node) => root = node.root,
-  });
+  const starting = runNode(
+    {},
+    { world: sim.host("10.0.0.1"), onCreate: (node) => root = node.root },
+  );
   assert.deepEqual(idsBelow(root!), existing("always"));
   const node = await sim.settle(starting);
   assert.deepEqual(

@@ -46,10 +46,10 @@ Deno.test("changes of a peer are reported", async () => {
 
 Deno.test("a node that doesn't announce itself is not discovered", async () => {
   const { sim, node } = await start({ name: "a@host", ...group() });
-  const quiet = await start({ name: "b@host", ...group() }, {
-    sim,
-    address: "10.0.0.2",
-  });
+  const quiet = await start(
+    { name: "b@host", ...group() },
+    { sim, address: "10.0.0.2" },
+  );
   sim.advance(20_000);
   assert.deepEqual(node.peers(), []);
   assert.deepEqual(quiet.node.peers(), []);
@@ -112,17 +112,18 @@ Deno.test("several topologies run side by side, each with its own secret, port a
   const red = { port: 4_001, secret: "red", announce: true };
   const blue = { port: 4_002, secret: "blue", announce: true };
   const sim = simulation({ seed: 1 });
-  const both = await start({ name: "a@host", topologies: { red, blue } }, {
-    sim,
-  });
-  const b = await start({ name: "b@host", topologies: { red } }, {
-    sim,
-    address: "10.0.0.2",
-  });
-  const c = await start({ name: "c@host", topologies: { blue } }, {
-    sim,
-    address: "10.0.0.3",
-  });
+  const both = await start(
+    { name: "a@host", topologies: { red, blue } },
+    { sim },
+  );
+  const b = await start(
+    { name: "b@host", topologies: { red } },
+    { sim, address: "10.0.0.2" },
+  );
+  const c = await start(
+    { name: "c@host", topologies: { blue } },
+    { sim, address: "10.0.0.3" },
+  );
   sim.advance(6_000);
   const names = (node: Node) =>
     node.peers().map(({ topology, node }) => `${topology} ${node}`);
@@ -178,10 +179,10 @@ Deno.test("a socket that crashes is reported and restarts, and its peers stay kn
 Deno.test("a node announces itself again after its socket crashed", async () => {
   const settings = { name: "a@host", ...group({ announce: true }) };
   const { sim, node } = await start(settings);
-  const other = await start({ name: "b@host", ...group() }, {
-    sim,
-    address: "10.0.0.2",
-  });
+  const other = await start(
+    { name: "b@host", ...group() },
+    { sim, address: "10.0.0.2" },
+  );
   sim.advance(6_000);
   sim.network.host("10.0.0.1").breakSockets(45_892);
   sim.advance(20_000);

@@ -248,10 +248,10 @@ export class Stage {
           actions: enqueueActions((
             { enqueue, event: { by, ms, fails, loops, id } }: any,
           ) =>
-            enqueue.raise({ type: "ring", by, ms, fails, loops }, {
-              delay: ms,
-              id,
-            })
+            enqueue.raise(
+              { type: "ring", by, ms, fails, loops },
+              { delay: ms, id },
+            )
           ),
         },
         ring: {
@@ -261,10 +261,12 @@ export class Stage {
             if (event.fails) this.#failOnce(by);
             enqueue(() => this.note("action"));
             if (event.loops) enqueue.raise(event, { delay: event.ms });
-            else {enqueue.spawnChild("work", {
+            else {
+              enqueue.spawnChild("work", {
                 id: `after ${by}`,
                 input: { by },
-              });}
+              });
+            }
           }),
         },
         wait: {

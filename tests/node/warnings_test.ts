@@ -152,12 +152,15 @@ Deno.test("a program without event listeners sees why nodes can't connect", asyn
     const started = async (name: string, cookie: string, connect: string[]) => {
       const address = name.split("@")[1]!;
       const warn = (line: string) => void lines.push(line);
-      const starting = startNode({
-        ...settings,
-        name,
-        warnings: !isSilent,
-        distribution: { cookie: cookie.repeat(4), connect },
-      }, { ...sim.host(address), warn });
+      const starting = startNode(
+        {
+          ...settings,
+          name,
+          warnings: !isSilent,
+          distribution: { cookie: cookie.repeat(4), connect },
+        },
+        { ...sim.host(address), warn },
+      );
       await sim.advanceAsync(1_000);
       return await starting;
     };

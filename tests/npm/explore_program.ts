@@ -32,15 +32,18 @@ function search({ hasBug, inBank, atEnd }: Shop): Promise<void> {
             inBank?.(charges.size);
           });
         });
-        const order = createMachine({
-          initial: "paying",
-          states: {
-            paying: {
-              invoke: { src: "charge", onDone: "over", onError: "over" },
+        const order = createMachine(
+          {
+            initial: "paying",
+            states: {
+              paying: {
+                invoke: { src: "charge", onDone: "over", onError: "over" },
+              },
+              over: {},
             },
-            over: {},
           },
-        }, { actors: { charge } });
+          { actors: { charge } },
+        );
         const node = await startNode(
           { topologies: {}, durable: { store } },
           world,

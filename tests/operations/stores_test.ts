@@ -259,11 +259,10 @@ Deno.test(
 );
 
 for (
-  const [name, newSource, newTarget] of [["SQLite", newFile, newSchema], [
-    "PostgreSQL",
-    newSchema,
-    newFile,
-  ]] as const
+  const [name, newSource, newTarget] of [
+    ["SQLite", newFile, newSchema],
+    ["PostgreSQL", newSchema, newFile],
+  ] as const
 ) {
   Deno.test(
     `a copy from ${name} refuses running nodes, actors in the target, and unknown tables`,
@@ -423,10 +422,10 @@ for (const seed of seedsOf("copies", { count: 8 })) {
         node.host("durable", account);
         node.host("saved", account, { store: { everyMs: 50 } });
         for (const [to, n] of asked) {
-          await node.actor(to, "1").ask({ type: "add", n }, {
-            id: `${n}`,
-            ...patient,
-          });
+          await node.actor(to, "1").ask(
+            { type: "add", n },
+            { id: `${n}`, ...patient },
+          );
         }
         return node;
       };
@@ -441,10 +440,10 @@ for (const seed of seedsOf("copies", { count: 8 })) {
           if (way === 0) await payer.ask(event, patient);
           else if (way === 1) await payer.enqueue(event);
           else {
-            await node.actor(to, "1").ask({ type: "add", n }, {
-              id: `${n}`,
-              ...patient,
-            });
+            await node.actor(to, "1").ask(
+              { type: "add", n },
+              { id: `${n}`, ...patient },
+            );
             asked.push([to, n]);
           }
         }

@@ -50,34 +50,49 @@ for (
 
 for (
   const [reason, before, after] of [
-    ["reads event.cents", {}, {
-      invoke: { src: quick, input: ({ event }: any) => event.cents },
-    }],
-    ["may repeat the child", { invoke: { id: "a", src: "quick" } }, {
-      invoke: { id: "b", src: "quick" },
-    }],
-    ["put it last", { invoke: { src: endless } }, {
-      invoke: [{ src: quick }, { src: endless }],
-    }],
+    [
+      "reads event.cents",
+      {},
+      { invoke: { src: quick, input: ({ event }: any) => event.cents } },
+    ],
+    [
+      "may repeat the child",
+      { invoke: { id: "a", src: "quick" } },
+      { invoke: { id: "b", src: "quick" } },
+    ],
+    [
+      "put it last",
+      { invoke: { src: endless } },
+      { invoke: [{ src: quick }, { src: endless }] },
+    ],
     ["No active state invokes", { invoke: { id: "a", src: "endless" } }, {}],
-    ["another kind of logic", { invoke: { src: endless } }, {
-      invoke: { src: createMachine({}) },
-    }],
-    ['waits for "xstate.done.actor', { invoke: { src: quick } }, {
-      invoke: { src: quick, onDone: "done" },
-    }],
+    [
+      "another kind of logic",
+      { invoke: { src: endless } },
+      { invoke: { src: createMachine({}) } },
+    ],
+    [
+      'waits for "xstate.done.actor',
+      { invoke: { src: quick } },
+      { invoke: { src: quick, onDone: "done" } },
+    ],
     ['waits for "xstate.done.state', ended, { ...ended, onDone: "done" }],
     ["would be done", {}, { type: "final" }],
-    ["no longer parallel", { type: "parallel", states: { a: {}, b: {} } }, {
-      initial: "a",
-      states: { a: {}, b: {} },
-    }],
-    ["never finishes", { invoke: { id: "a", src: "endless" } }, {
-      invoke: { id: "a", src: "quick", onDone: "done" },
-    }],
-    ["other logic at this position", { invoke: { src: "endless" } }, {
-      invoke: [{ src: "quick" }, { src: "endless" }],
-    }],
+    [
+      "no longer parallel",
+      { type: "parallel", states: { a: {}, b: {} } },
+      { initial: "a", states: { a: {}, b: {} } },
+    ],
+    [
+      "never finishes",
+      { invoke: { id: "a", src: "endless" } },
+      { invoke: { id: "a", src: "quick", onDone: "done" } },
+    ],
+    [
+      "other logic at this position",
+      { invoke: { src: "endless" } },
+      { invoke: [{ src: "quick" }, { src: "endless" }] },
+    ],
   ] as const
 ) {
   Deno.test(`the check and callers learn of a misfit: ${reason}`, async () => {
@@ -103,9 +118,11 @@ for (
   const [doubt, before, after] of [
     ['handles the delayed event "old"', remind("old"), { on: { new: "done" } }],
     ['waits for the delayed event "new"', {}, remind("new")],
-    ['continues with "endless"', { invoke: { id: "a", src: "endless" } }, {
-      invoke: { id: "a", src: "quick" },
-    }],
+    [
+      'continues with "endless"',
+      { invoke: { id: "a", src: "endless" } },
+      { invoke: { id: "a", src: "quick" } },
+    ],
     [undefined, remind("a.b"), { on: { "a.*": "done" } }],
     [undefined, remind("a"), { ...remind("a"), on: { a: "failed" } }],
   ] as const

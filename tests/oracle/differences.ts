@@ -103,9 +103,9 @@ function hasHiddenState(ref: any): boolean {
     nodes.some(({ path }: any) =>
       path.length > 0 &&
       path.reduce(
-          (inner: any, key: string) => inner === key ? {} : inner?.[key],
-          value,
-        ) === undefined
+        (inner: any, key: string) => inner === key ? {} : inner?.[key],
+        value,
+      ) === undefined
     );
 }
 

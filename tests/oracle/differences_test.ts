@@ -44,9 +44,12 @@ for (
     );
     // After a minute, the actor has left the memory.
     for (const _ of [1, 2]) {
-      assert.deepEqual([(await site.after(60_000)).context, runs], [{
-        paid: true,
-      }, 1]);
+      assert.deepEqual(
+        [(await site.after(60_000)).context, runs],
+        [{
+          paid: true,
+        }, 1],
+      );
       await assert.rejects(
         site.ask("read"),
         /output of job\/1\/pay could not be stored/,
@@ -64,10 +67,10 @@ Deno.test("keeping a result that can't be stored parks the actor at once, and ot
   const mail = fromPromise(() => (runs.push("mail"), site.sleep(20_000)));
   await site.begin(
     job({
-      invoke: [{ src: pay, onDone: { actions: keep } }, {
-        src: mail,
-        onDone: { actions: assign({ mailed: true }) },
-      }],
+      invoke: [
+        { src: pay, onDone: { actions: keep } },
+        { src: mail, onDone: { actions: assign({ mailed: true }) } },
+      ],
     }),
   );
   assert.deepEqual((await site.after(60_000)).context, { mailed: true });
@@ -95,10 +98,10 @@ for (
     await assert.rejects(site.ask("go"), { code: "parked" });
     await site.deploy(machine(keep));
     await site.retry();
-    assert.deepEqual([(await site.after(100)).context.kept, runs], [
-      new Date(1),
-      1,
-    ]);
+    assert.deepEqual(
+      [(await site.after(100)).context.kept, runs],
+      [new Date(1), 1],
+    );
   });
 }
 
@@ -186,10 +189,10 @@ for (
     ) {
       await using site = new Site();
       await site.begin(job(busy));
-      assert.deepEqual([(await site.after(5_000)).value, site.crashes.length], [
-        value,
-        crashes,
-      ]);
+      assert.deepEqual(
+        [(await site.after(5_000)).value, site.crashes.length],
+        [value, crashes],
+      );
     }
   });
 }
@@ -227,9 +230,11 @@ for (const kind of ["spawn", "host"] as const) {
       createMachine({
         on: {
           ping: {
-            actions: sendTo(({ event }: any) => event.from, { type: "pong" }, {
-              delay: 20_000,
-            }),
+            actions: sendTo(
+              ({ event }: any) => event.from,
+              { type: "pong" },
+              { delay: 20_000 },
+            ),
           },
         },
       }),
@@ -426,10 +431,10 @@ Deno.test("a getter that throws in a result or an error does no harm", async () 
     }],
   }));
   const { context } = await site.after(9_000);
-  assert.deepEqual([context.isDone, context.error?.message], [
-    true,
-    "declined",
-  ]);
+  assert.deepEqual(
+    [context.isDone, context.error?.message],
+    [true, "declined"],
+  );
 });
 
 Deno.test("keeping a failure that can't be stored parks the actor, and doesn't repeat the work", async () => {

@@ -74,10 +74,10 @@ export function machineOf(
 ): AnyStateMachine {
   const machine: any = levelOf(plans, 0, outside);
   for (
-    const [method, at] of [["getInitialSnapshot", 0], [
-      "restoreSnapshot",
-      1,
-    ]] as const
+    const [method, at] of [
+      ["getInitialSnapshot", 0],
+      ["restoreSnapshot", 1],
+    ] as const
   ) {
     const original = machine[method];
     machine[method] = (...given: any[]): unknown => {
@@ -235,18 +235,21 @@ function levelOf(
   const delays = statesIn(root).flatMap(({ after = [] }) => after).map((
     { name, ms },
   ) => [name, ms]);
-  return createMachine({
-    ...config,
-    context: ({ input }: any) => ({
-      name: "top",
-      ...input,
-      n: 1,
-      serial: 0,
-      kept: [],
-      senders: new Map(),
-    }),
-    output: ({ context }: any) => ({ text: `${context.n}` }),
-  }, { actors, delays: Object.fromEntries(delays) });
+  return createMachine(
+    {
+      ...config,
+      context: ({ input }: any) => ({
+        name: "top",
+        ...input,
+        n: 1,
+        serial: 0,
+        kept: [],
+        senders: new Map(),
+      }),
+      output: ({ context }: any) => ({ text: `${context.n}` }),
+    },
+    { actors, delays: Object.fromEntries(delays) },
+  );
 }
 
 function logicOf(outside: Outside): Record<string, AnyActorLogic> {

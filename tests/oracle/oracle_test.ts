@@ -31,16 +31,20 @@ function oracle(
   const count = Deno.env.get("ROOKERY_MACHINES");
   // The soak divides its machines among several jobs.
   const part = Deno.env.get("ROOKERY_MACHINES_PART") ?? "1";
-  const seeds = one !== undefined
-    ? [Number(one)]
-    : Array.from({ length: Number(count ?? tries(30)) }, (_, at) =>
-      count === undefined ? at : seedOf(`${name} ${part} ${at}`)).concat(known);
+  const seeds = one !== undefined ? [Number(one)] : Array.from(
+    { length: Number(count ?? tries(30)) },
+    (_, at) => count === undefined ? at : seedOf(`${name} ${part} ${at}`),
+  ).concat(known);
   Deno.test(name, () =>
-    forEachSeed(seeds, async (seed) => {
-      const plan = planOf(seed);
-      await compare(plan, await expectedOf(plan), seed);
-    }, (seed) =>
-      `ROOKERY_SEED=${seed} deno test -A tests/oracle --filter "${name}"`));
+    forEachSeed(
+      seeds,
+      async (seed) => {
+        const plan = planOf(seed);
+        await compare(plan, await expectedOf(plan), seed);
+      },
+      (seed) =>
+        `ROOKERY_SEED=${seed} deno test -A tests/oracle --filter "${name}"`,
+    ));
 }
 
 oracle("a spawned machine behaves as a plain one", compareSpawned);
@@ -53,10 +57,12 @@ oracle("a durable machine behaves as a plain one", async (plan, expected) => {
 
 // The seeds are fixed, since differences.ts doesn't imitate all that follows from a throw.
 for (
-  const [thrower, seed] of [["start", 26], ["start", 106], ["action", 23], [
-    "action",
-    155,
-  ]] as const
+  const [thrower, seed] of [
+    ["start", 26],
+    ["start", 106],
+    ["action", 23],
+    ["action", 155],
+  ] as const
 ) {
   Deno.test(`after a throw in a child's ${thrower}, a durable machine differs only as allowed (${seed})`, async () => {
     const plan = planOf(seed), expected = await allowedOf(plan);

@@ -33,14 +33,23 @@ Deno.test("work that waits for a child is notified of its stored end, and not of
     input.on("closed", ({ type }: any) => heard.push(type));
     heard.push(await toPromise(input));
   });
-  await site.begin(job({
-    entry: assign({ child: ({ spawn }) => spawn("child", { id: "c" }) }),
-    invoke: { src, input: ({ context }: any) => context.child, onDone: "done" },
-    on: {
-      bad: { actions: [forwardTo("c"), unstorable] },
-      close: { actions: forwardTo("c") },
-    },
-  }, { child }));
+  await site.begin(
+    job(
+      {
+        entry: assign({ child: ({ spawn }) => spawn("child", { id: "c" }) }),
+        invoke: {
+          src,
+          input: ({ context }: any) => context.child,
+          onDone: "done",
+        },
+        on: {
+          bad: { actions: [forwardTo("c"), unstorable] },
+          close: { actions: forwardTo("c") },
+        },
+      },
+      { child },
+    ),
+  );
   await assert.rejects(site.ask("bad"), /Cannot store/);
   assert.deepEqual([(await site.after(100)).value, heard], ["busy", []]);
   await site.ask("close");
@@ -119,10 +128,13 @@ Deno.test("work is notified of a child's end also if the store's answer to that 
     report: assert.ifError,
     running: new Map(),
   };
-  const machine = createMachine({
-    context: ({ spawn }) => ({ child: spawn("child", { id: "c" }) }),
-    on: { close: { actions: forwardTo("c") } },
-  }, { actors: { child } });
+  const machine = createMachine(
+    {
+      context: ({ spawn }) => ({ child: spawn("child", { id: "c" }) }),
+      on: { close: { actions: forwardTo("c") } },
+    },
+    { actors: { child } },
+  );
   const held = new HeldActor("job/1", machine, host, {
     input: undefined,
     lastNumber: 0,

@@ -121,15 +121,15 @@ export async function compareSpawned(
       const place = `spawn, step ${at}`;
       // The name of a finished actor is free again.
       if (!states.has("top")) {
-        return assert.deepEqual({ place, lines: outside.lines }, {
-          place,
-          lines: seen.lines,
-        });
+        return assert.deepEqual(
+          { place, lines: outside.lines },
+          { place, lines: seen.lines },
+        );
       }
-      assert.deepEqual({
-        place,
-        ...seenOf(outside, await sim.settle(actor.snapshot())),
-      }, { place, ...seen });
+      assert.deepEqual(
+        { place, ...seenOf(outside, await sim.settle(actor.snapshot())) },
+        { place, ...seen },
+      );
     }
   } finally {
     await sim.settle(node.stop());
@@ -191,10 +191,10 @@ export class Hosted implements AsyncDisposable {
         );
       } else drive(step, outside);
       await sim.advanceAsync(STEP_MS);
-      assert.deepEqual({ place, ...seenOf(outside, await this.snapshot()) }, {
-        place,
-        ...seen,
-      });
+      assert.deepEqual(
+        { place, ...seenOf(outside, await this.snapshot()) },
+        { place, ...seen },
+      );
       this.#checkIds();
     }
   }

@@ -16,13 +16,16 @@ import { hostedType } from "../../src/durable/actor/hosted_type.ts";
 
 /** A machine that enters the state `busy` on `go`. */
 export function job(busy: object, actors: any = {}, others: object = {}): any {
-  return createMachine({
-    id: "job",
-    context: {},
-    initial: "idle",
-    states: { idle: { on: { go: "busy" } }, busy, done: {}, failed: {} },
-    ...others,
-  }, { actors });
+  return createMachine(
+    {
+      id: "job",
+      context: {},
+      initial: "idle",
+      states: { idle: { on: { go: "busy" } }, busy, done: {}, failed: {} },
+      ...others,
+    },
+    { actors },
+  );
 }
 
 export class Site implements AsyncDisposable {

@@ -55,10 +55,12 @@ export function wildMachine(seed: number, version: number, log: Log): any {
   };
   const count = () => x.assign({ n: logged(({ context }) => context.n + 1) });
   const named = (type: string) =>
-    pick([type, { type }, { type, params: 1 }, {
+    pick([
       type,
-      params: logged(() => 2),
-    }]);
+      { type },
+      { type, params: 1 },
+      { type, params: logged(() => 2) },
+    ]);
   const guard = (): any =>
     pick([
       () => logged(({ context }) => context.n % 3 === 0),
@@ -150,17 +152,20 @@ export function wildMachine(seed: number, version: number, log: Log): any {
   }
   oddities[random(oddities.length * 6)]?.(root, pick(states));
   if (root.states.back) root.on.a = ".back";
-  return x.createMachine({ ...root, context: { n: 0 } }, {
-    actions: { note: logged(), count: count() },
-    guards: { even: logged(({ context }) => context.n % 2 === 0) },
-    actors: {
-      child: x.fromTransition(
-        (n: number, { type }: any) =>
-          type === "c" && n ? assert.fail("child") : n + 1,
-        0,
-      ),
+  return x.createMachine(
+    { ...root, context: { n: 0 } },
+    {
+      actions: { note: logged(), count: count() },
+      guards: { even: logged(({ context }) => context.n % 2 === 0) },
+      actors: {
+        child: x.fromTransition(
+          (n: number, { type }: any) =>
+            type === "c" && n ? assert.fail("child") : n + 1,
+          0,
+        ),
+      },
     },
-  });
+  );
 }
 
 /** The keys of a state's children, by version. An object sorts those that are numbers, whenever they were added. */

@@ -33,10 +33,10 @@ Deno.test("a child's context and first guard see what an earlier subtree has ope
   const tree = startTree(supervisor({
     id: "app",
     strategy: "rest_for_one",
-    children: [{ id: "storage", logic: storage }, {
-      id: "worker",
-      logic: worker,
-    }],
+    children: [
+      { id: "storage", logic: storage },
+      { id: "worker", logic: worker },
+    ],
   }));
   crash(childOf(tree.root, "storage")!, new Error("reset"));
   assert.deepEqual(seen, [1, 2].map((opened) => ({ opened, hasDb: true })));

@@ -203,10 +203,10 @@ Deno.test("a waiting child restarts in time while others keep failing", () => {
 });
 
 for (
-  const [deed, act] of [["restarted", restartChild], [
-    "stopped",
-    stopChild,
-  ]] as const
+  const [deed, act] of [
+    ["restarted", restartChild],
+    ["stopped", stopChild],
+  ] as const
 ) {
   Deno.test(`children that depend on one that waits start when it is ${deed} by hand`, () => {
     const trace = new Trace();

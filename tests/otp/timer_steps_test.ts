@@ -12,21 +12,24 @@ import { simulation } from "../../src/sim/mod.ts";
 Deno.test("each step that a timer starts is reported with its actor, delay and duration", () => {
   const { clock } = simulation({ seed: 1 });
   let nowMs = 0;
-  const slow = createMachine({
-    initial: "resting",
-    states: {
-      resting: {
-        after: {
-          untilWork: {
-            target: "resting",
-            reenter: true,
-            actions: () => void (nowMs += 7),
+  const slow = createMachine(
+    {
+      initial: "resting",
+      states: {
+        resting: {
+          after: {
+            untilWork: {
+              target: "resting",
+              reenter: true,
+              actions: () => void (nowMs += 7),
+            },
           },
+          on: { work: { actions: () => void (nowMs += 100) } },
         },
-        on: { work: { actions: () => void (nowMs += 100) } },
       },
     },
-  }, { delays: { untilWork: 1_000 } });
+    { delays: { untilWork: 1_000 } },
+  );
   const children = [{ id: "slow", logic: slow }];
   const root = supervisor({ id: "app", strategy: "one_for_one", children });
   const tree = startTree(root, { clock });

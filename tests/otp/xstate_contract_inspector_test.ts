@@ -50,10 +50,10 @@ Deno.test("an error thrown by an actor's logic becomes its error, and its parent
 });
 
 Deno.test("all inspection events pass the system's _sendInspectionEvent", () => {
-  const logic = createMachine({
-    on: { go: { actions: "act" } },
-    invoke: { src: mortal, id: "child" },
-  }, { actions: { act: () => {} } });
+  const logic = createMachine(
+    { on: { go: { actions: "act" } }, invoke: { src: mortal, id: "child" } },
+    { actions: { act: () => {} } },
+  );
   const root = rootOf(logic);
   const shownHere: any[] = [];
   const shown: any[] = [];

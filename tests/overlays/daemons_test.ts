@@ -21,15 +21,18 @@ const withDaemons = { seeds: undefined, port, cipher: "aes-256-cbc" } as const;
 function daemon({ sim }: Cloud, host: number, nodeHost = 0) {
   const name = ipOf(host), events: unknown[] = [], types: string[] = [];
   const options = { shared: false, broadcast: false, receiveBytesMax: 65_507 };
-  const socket = sim.host(name).udp.open({ ...options, address: name, port }, {
-    bound() {},
-    failed: ({ message }) => assert.fail(message),
-    datagram(bytes) {
-      const { type, fields } = open(symmetric_key, bytes);
-      types.push(type);
-      if (type === "tick") events.push(fields[1]);
+  const socket = sim.host(name).udp.open(
+    { ...options, address: name, port },
+    {
+      bound() {},
+      failed: ({ message }) => assert.fail(message),
+      datagram(bytes) {
+        const { type, fields } = open(symmetric_key, bytes);
+        types.push(type);
+        if (type === "tick") events.push(fields[1]);
+      },
     },
-  });
+  );
   const send = (type: string, fields: Fields | OwnField[]) =>
     socket.send(seal(symmetric_key, type, fields, "node"), {
       address: ipOf(nodeHost),

@@ -8,9 +8,12 @@ Deno.test("a node whose root has given up accepts no work, and leaves nothing wa
   const cloud = new Cloud(), { sim } = cloud;
   cloud.list(0);
   const other = await cloud.start(0);
-  const node = await cloud.start(1, {}, {}, {
-    distribution: { cookie: symmetric_key },
-  });
+  const node = await cloud.start(
+    1,
+    {},
+    {},
+    { distribution: { cookie: symmetric_key } },
+  );
   const machine = createMachine({
     invoke: { src: fromOverlay(town, ["tick"]) },
   });
@@ -46,8 +49,8 @@ Deno.test("a node whose root has given up accepts no work, and leaves nothing wa
   assert.doesNotMatch(cloud.warnings.join(), /was removed/);
   await cloud.stop(other);
   await cloud.wait(10);
-  assert.deepEqual([sim.network.openSockets(), sim.clock.timersWaiting], [
-    [],
-    0,
-  ]);
+  assert.deepEqual(
+    [sim.network.openSockets(), sim.clock.timersWaiting],
+    [[], 0],
+  );
 });

@@ -17,13 +17,16 @@ const megabyte = new Uint8Array(1_024 * 1_024);
 /** Makes the node `older` subscribe to `row`. It then stays silent. */
 async function subscribeOlder({ sim }: Worlds) {
   const host = sim.host("10.0.0.9");
-  const socket = host.udp.open({
-    address: "0.0.0.0",
-    port: 6666,
-    shared: true,
-    broadcast: false,
-    receiveBytesMax: 2_000,
-  }, { bound() {}, datagram() {}, failed() {} });
+  const socket = host.udp.open(
+    {
+      address: "0.0.0.0",
+      port: 6666,
+      shared: true,
+      broadcast: false,
+      receiveBytesMax: 2_000,
+    },
+    { bound() {}, datagram() {}, failed() {} },
+  );
   const name = "older", heartbeat = 1, sender = { name, heartbeat };
   const row = { eventType: "row", memberName: name, origin: name, heartbeat };
   const digests = [

@@ -7,8 +7,9 @@ Deno.test("a real process writes the warning of its exit once, and keeps its exi
   const { code, stderr } = await new Deno.Command(Deno.execPath(), { args })
     .output();
   const log = new TextDecoder().decode(stderr);
-  assert.deepEqual([code, log.match(/overlay shop, stopped: /g)?.length], [
-    7,
-    1,
-  ], log);
+  assert.deepEqual(
+    [code, log.match(/overlay shop, stopped: /g)?.length],
+    [7, 1],
+    log,
+  );
 });

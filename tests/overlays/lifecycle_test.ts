@@ -246,15 +246,18 @@ Deno.test("an interface's address is read without asking for a permission", asyn
     return true;
   });
   const requested: string[] = [];
-  const knowing = await startNode({ topologies: {} }, {
-    ...world.sim.host("10.0.0.2"),
-    interfaceAddress(name) {
-      requested.push(name);
-      return name === "eth0"
-        ? { address: "10.0.0.2" }
-        : { refused: "not_there" };
+  const knowing = await startNode(
+    { topologies: {} },
+    {
+      ...world.sim.host("10.0.0.2"),
+      interfaceAddress(name) {
+        requested.push(name);
+        return name === "eth0"
+          ? { address: "10.0.0.2" }
+          : { refused: "not_there" };
+      },
     },
-  });
+  );
   try {
     await world.done(knowing.overlays.add("office", unicast));
     assert.deepEqual(requested, ["eth0"]);

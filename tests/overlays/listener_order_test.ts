@@ -60,9 +60,10 @@ Deno.test("an overflow becomes one gap, and only for its listener", async () => 
   subscribers.push(eventOf("job", "0"));
   for (const n of range(4_100)) subscribers.push(eventOf("tick", `${n}`));
   await sim.advanceAsync(100);
-  assert.deepEqual([ticks, jobs], [["gap", ...range(4_097, 3).map(String)], [
-    "0",
-  ]]);
+  assert.deepEqual(
+    [ticks, jobs],
+    [["gap", ...range(4_097, 3).map(String)], ["0"]],
+  );
   assert.deepEqual(dropped, ["0", "1", "2"]);
 });
 

@@ -143,11 +143,10 @@ Deno.test("a listener gets a gap if another has taken its backlog, but none in a
     await kill(hub, 2);
     publish(door, "a.old");
   }
-  assert.deepEqual(runs, [[["a.new"], [], []], [
-    ["a.old", "a.new"],
-    ["gap"],
-    [],
-  ]]);
+  assert.deepEqual(runs, [
+    [["a.new"], [], []],
+    [["a.old", "a.new"], ["gap"], []],
+  ]);
 });
 
 Deno.test("a late listener that listens again needs no second gap, and none is late for ever", () => {

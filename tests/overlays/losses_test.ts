@@ -127,11 +127,10 @@ async function behindFirewall(allows: (port: number, from: string) => boolean) {
   const warn = (line: string) => void warnings.push(line);
   await lan.node(2);
   await lan.sim.settle(
-    startNode({ overlays: { bus: { symmetric_key: key } } }, {
-      ...host,
-      udp: { open },
-      warn,
-    }),
+    startNode(
+      { overlays: { bus: { symmetric_key: key } } },
+      { ...host, udp: { open }, warn },
+    ),
   );
   await lan.wait(30_000);
   return warnings;
@@ -150,9 +149,12 @@ Deno.test("only a node that hears nobody names the port to open", async () => {
 });
 
 for (
-  const [form, taken, more] of [["name", port, {}], ["seeds", port + 1, {
-    seeds: [],
-  }]] as const
+  const [form, taken, more] of [
+    ["name", port, {}],
+    ["seeds", port + 1, {
+      seeds: [],
+    }],
+  ] as const
 ) {
   Deno.test(`if the port of the short form with ${form} is taken, the advised settings work`, async () => {
     const lan = lanOf(form);
@@ -182,9 +184,9 @@ for (
     await lan.wait(3_000);
     bus.publish({ type: "door", n: 1 });
     await lan.wait(500);
-    assert.deepEqual([got, run.node!.overlays.settings("bus").cipher], [
-      [1],
-      "aes-256-gcm",
-    ]);
+    assert.deepEqual(
+      [got, run.node!.overlays.settings("bus").cipher],
+      [[1], "aes-256-gcm"],
+    );
   });
 }

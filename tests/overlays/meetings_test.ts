@@ -21,10 +21,10 @@ Deno.test("after lagging DNS, a node and its client get a gap, and a warning wit
   const cloud = new Cloud(), { sim, warnings } = cloud;
   const publisher = await cloud.start(0), node = await cloud.start(1);
   const client = await sim.settle(
-    connectOverlay({ overlay: "town", symmetric_key }, {
-      ...sim.host(ipOf(1)),
-      warn: (line) => void warnings.push(line),
-    }),
+    connectOverlay(
+      { overlay: "town", symmetric_key },
+      { ...sim.host(ipOf(1)), warn: (line) => void warnings.push(line) },
+    ),
   );
   const heard = [node, client].map((member) => {
     const got: unknown[] = [], onMissed = () => got.push("gap");
@@ -154,9 +154,11 @@ Deno.test("all names are looked up at once, for the overlay's address family", a
     asked.push(`${name} ${family}`);
     return { [Symbol.dispose]() {} };
   };
-  await cloud.start(0, { seeds: "slow,quick" }, {
-    dns: { lookup, hosts: lookup },
-  });
+  await cloud.start(
+    0,
+    { seeds: "slow,quick" },
+    { dns: { lookup, hosts: lookup } },
+  );
   assert.deepEqual(asked, ["slow ipv4", "quick ipv4"]);
 });
 

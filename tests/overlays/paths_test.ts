@@ -43,10 +43,10 @@ function start(
   const host = sim.host(ip);
   const udp = path ? { open: path(host.udp) } : host.udp;
   return sim.settle(
-    startNode({ warnings: false, topologies: {}, overlays: { office } }, {
-      ...host,
-      udp,
-    }),
+    startNode(
+      { warnings: false, topologies: {}, overlays: { office } },
+      { ...host, udp },
+    ),
   );
 }
 
@@ -65,15 +65,18 @@ function nat(outerPort: (to: Endpoint) => number, forwards = false): Path {
     });
     const outer = new Map<number, UdpSocket>();
     const open = (port: number) =>
-      udp.open({ ...options, port }, {
-        ...handlers,
-        bound() {},
-        datagram(bytes, from) {
-          const isAnswer = port === outerPort(from) &&
-            outbound.has(`${from.address}:${from.port}`);
-          if (isAnswer) handlers.datagram(bytes, from);
+      udp.open(
+        { ...options, port },
+        {
+          ...handlers,
+          bound() {},
+          datagram(bytes, from) {
+            const isAnswer = port === outerPort(from) &&
+              outbound.has(`${from.address}:${from.port}`);
+            if (isAnswer) handlers.datagram(bytes, from);
+          },
         },
-      });
+      );
     const socket = sendingBy(own, (bytes, to) => {
       if (inbound.has(`${to.address}:${to.port}`)) return own.send(bytes, to);
       outbound.add(`${to.address}:${to.port}`);
@@ -89,11 +92,10 @@ function nat(outerPort: (to: Endpoint) => number, forwards = false): Path {
 }
 
 for (
-  const [kind, count, cipher] of [["unicast", 16, "aes-256-gcm"], [
-    "multicast",
-    34,
-    "aes-256-cbc",
-  ]] as const
+  const [kind, count, cipher] of [
+    ["unicast", 16, "aes-256-gcm"],
+    ["multicast", 34, "aes-256-cbc"],
+  ] as const
 ) {
   Deno.test(`all datagrams of ${count} ${kind} nodes with long names fit into a tunnel`, async () => {
     const sim = simulation({ seed: 1 });
@@ -207,10 +209,10 @@ Deno.test("a unicast overlay ignores the frames for a multicast overlay on its p
   await sim.advanceAsync(1_000);
   say(a, "hello");
   await sim.advanceAsync(1_000);
-  assert.deepEqual([values(got), other.overlays.members("office")], [
-    ["hello"],
-    [],
-  ]);
+  assert.deepEqual(
+    [values(got), other.overlays.members("office")],
+    [["hello"], []],
+  );
 });
 
 Deno.test("a failed send counts for the group only if it went there, whatever its text", () => {

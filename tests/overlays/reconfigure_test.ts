@@ -54,11 +54,14 @@ Deno.test("new thresholds apply to existing members at once", async () => {
 
 Deno.test("a shorter round starts before the longer one ends", async () => {
   for (
-    const more of [{}, {
-      multicast: undefined,
-      ip: "10.0.0.1",
-      racks: { default: ["10.0.0.2"] },
-    }]
+    const more of [
+      {},
+      {
+        multicast: undefined,
+        ip: "10.0.0.1",
+        racks: { default: ["10.0.0.2"] },
+      },
+    ]
   ) {
     await using world = new Worlds();
     const settings = multicast({ gossip_round_every: 3_600, ...more });

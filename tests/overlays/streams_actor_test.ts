@@ -122,10 +122,10 @@ Deno.test("a batch passes from bridge through streams to multicast, and the othe
     "streams → bridge: frames.send",
     "bridge → multicast: frames.send",
   ]);
-  assert.deepEqual([values(arrived), values(atClient)], [
-    numbers(10),
-    numbers(10),
-  ]);
+  assert.deepEqual(
+    [values(arrived), values(atClient)],
+    [numbers(10), numbers(10)],
+  );
   assert.deepEqual(states, ["idle", "sending", "idle", "sending", "idle"]);
 });
 
@@ -175,10 +175,16 @@ Deno.test("the events of a gossiperl client take the same way", async () => {
     "streams → multicast: frames.send",
     "streams → bridge: envelope.send",
   ]);
-  assert.deepEqual([values(arrived), [...client.envelopes]], [["ring"], [[
-    id,
-    1,
-  ]]]);
+  assert.deepEqual(
+    [values(arrived), [...client.envelopes]],
+    [
+      ["ring"],
+      [[
+        id,
+        1,
+      ]],
+    ],
+  );
 });
 
 Deno.test("the packets of one turn are one message", async () => {
@@ -186,9 +192,12 @@ Deno.test("the packets of one turn are one message", async () => {
   const { here, messages, arrived } = await pair(world);
   publish(here, "out", "x".repeat(20_000));
   await world.sim.advanceAsync(10);
-  assert.deepEqual([arrived.length, messages], [1, [
-    "streams → multicast: frames.send",
-  ]]);
+  assert.deepEqual(
+    [arrived.length, messages],
+    [1, [
+      "streams → multicast: frames.send",
+    ]],
+  );
 });
 
 Deno.test("streams takes no step for the events that a node without clients receives", async () => {
@@ -220,9 +229,9 @@ for (const id of actors) {
       await world.sim.advanceAsync(3_000);
       assert(untilCrash < 0, "it has crashed");
     }
-    assert.deepEqual([values(arrived), values(atClient)], [
-      numbers(8),
-      numbers(8),
-    ]);
+    assert.deepEqual(
+      [values(arrived), values(atClient)],
+      [numbers(8), numbers(8)],
+    );
   });
 }

@@ -57,10 +57,10 @@ export class Worlds implements AsyncDisposable {
     const events: NodeEvent[] = [];
     const world = this.sim.host(address);
     const node = this.#stack.use(
-      await runNode({ topologies: {} }, {
-        world,
-        onEvent: (event) => events.push(event),
-      }),
+      await runNode(
+        { topologies: {} },
+        { world, onEvent: (event) => events.push(event) },
+      ),
     );
     if (settings) await this.done(node.overlays.add("office", settings));
     const place = { node, events, address };

@@ -23,12 +23,10 @@ Deno.test("a retry after busy has a new number, the same id, and the time of its
   const [[n, , , flags, , , id, [timeoutMs, waitedMs]]] =
     (await server.one(220)).body.events;
   assert.deepEqual(first.body.events[0].slice(6), ["a", [90_000, 0]]);
-  assert.deepEqual([n, flags & EntryFlag.REPEATED, id, timeoutMs], [
-    2,
-    0,
-    "a",
-    90_000,
-  ]);
+  assert.deepEqual(
+    [n, flags & EntryFlag.REPEATED, id, timeoutMs],
+    [2, 0, "a", 90_000],
+  );
   assert.ok(waitedMs >= 200 && waitedMs <= 402, `${waitedMs}`);
 });
 

@@ -102,14 +102,20 @@ testKinds(
       createMachine({
         context: { A: false, B: false },
         on: {
-          book: [{ ...postpone, guard: isHeld }, {
-            actions: [
-              assign(({ event }) => ({ [event.seat]: true })),
-              raise(({ event }: any) => ({ type: "free", seat: event.seat }), {
-                delay: 200,
-              }),
-            ],
-          }],
+          book: [
+            { ...postpone, guard: isHeld },
+            {
+              actions: [
+                assign(({ event }) => ({ [event.seat]: true })),
+                raise(
+                  ({ event }: any) => ({ type: "free", seat: event.seat }),
+                  {
+                    delay: 200,
+                  },
+                ),
+              ],
+            },
+          ],
           free: { actions: assign(({ event }) => ({ [event.seat]: false })) },
         },
       } as any),

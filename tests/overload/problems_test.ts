@@ -18,10 +18,13 @@ const stores = {
 
 /** A node whose actor `hot` needs a second for each `work`. */
 async function shopOn(kind: Kind) {
-  const world = await RestWorld.start(users, undefined, undefined, {}, {
-    durable: { store: new MemoryStore() },
-    warnings: false,
-  });
+  const world = await RestWorld.start(
+    users,
+    undefined,
+    undefined,
+    {},
+    { durable: { store: new MemoryStore() }, warnings: false },
+  );
   const { clock } = world.sim, node: any = world.node;
   const shop = fromHandlers({
     context: {},

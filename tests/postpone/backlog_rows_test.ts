@@ -53,10 +53,10 @@ async function fill(
 ): Promise<Promise<unknown>[]> {
   const asks = eventsOf("buy", upTo(40)).map((event) =>
     outcomeOf(
-      actor.ask({ ...event, card: "secret" }, {
-        id: `buy ${event.n}`,
-        ...patient,
-      }),
+      actor.ask(
+        { ...event, card: "secret" },
+        { id: `buy ${event.n}`, ...patient },
+      ),
     )
   );
   await cluster.advance(1_000);
@@ -145,10 +145,10 @@ testStores(
     assert.equal(await countBodies(store, keys), 40);
     cluster.kill(host);
     await cluster.startHost(shop());
-    const retry = actor.ask({ type: "buy", n: 7, card: "secret" }, {
-      id: "buy 7",
-      ...patient,
-    });
+    const retry = actor.ask(
+      { type: "buy", n: 7, card: "secret" },
+      { id: "buy 7", ...patient },
+    );
     const waiting = await cluster.settle(actor.waiting());
     assert.equal(waiting.postponed, 40);
     assert(!("owedReplies" in waiting));
@@ -318,11 +318,14 @@ testKinds(
   "the rows of a child pass through migrate to a version without postpone",
   async (cluster) => {
     const parentOf = (version: string, child: ReturnType<typeof shop>) =>
-      machineOf({
-        version,
-        invoke: { id: "till", src: "child" },
-        on: { buy: { actions: forwardTo("till") } },
-      }, { child });
+      machineOf(
+        {
+          version,
+          invoke: { id: "till", src: "child" },
+          on: { buy: { actions: forwardTo("till") } },
+        },
+        { child },
+      );
     const { host, actor } = await cluster.run(parentOf("1", shop()));
     const asks = await fill(cluster, actor), keys = await keysIn(cluster.store);
     await cluster.stop(host);

@@ -36,18 +36,19 @@ function mall(
     sold: { actions: log },
     evict: { actions: stopChild("shop") },
   };
-  return machineOf({ ...start, on }, {
-    shop: shop([tellsParent("sold"), answer(({ event }) => event.n)]),
-  });
+  return machineOf(
+    { ...start, on },
+    { shop: shop([tellsParent("sold"), answer(({ event }) => event.n)]) },
+  );
 }
 
 const spawned = { entry: spawnChild("shop", { id: "shop" }) };
 
 for (
-  const [how, start] of [["an invoked", undefined], [
-    "a spawned",
-    spawned,
-  ]] as const
+  const [how, start] of [
+    ["an invoked", undefined],
+    ["a spawned", spawned],
+  ] as const
 ) {
   testKinds(
     kinds,
@@ -66,15 +67,20 @@ for (
 
 testKinds(kinds, "a parent lets its child's events wait", async (cluster) => {
   const child = machineOf({ on: { buy: { actions: tellsParent("sold") } } });
-  const { actor } = await cluster.run(machineOf({
-    invoke: { id: "child", src: "child" },
-    initial: "closed",
-    on: { buy: { actions: forwardTo("child") } },
-    states: {
-      closed: { on: { sold: postpone, open: "open" } },
-      open: { on: { sold: { actions: log } } },
-    },
-  }, { child }));
+  const { actor } = await cluster.run(
+    machineOf(
+      {
+        invoke: { id: "child", src: "child" },
+        initial: "closed",
+        on: { buy: { actions: forwardTo("child") } },
+        states: {
+          closed: { on: { sold: postpone, open: "open" } },
+          open: { on: { sold: { actions: log } } },
+        },
+      },
+      { child },
+    ),
+  );
   for (const event of eventsOf("buy", upTo(3))) actor.send(event);
   await cluster.advance(100);
   await cluster.settle(actor.ask({ type: "open" }));
@@ -110,11 +116,18 @@ testKinds(
         [event.type]: [...context[event.type], event.n],
       })),
     };
-    const table = machineOf({
-      context: { seen: [], written: [] },
-      invoke: { id: "writer", src: "writer" },
-      on: { row: { actions: forwardTo("writer") }, seen: note, written: note },
-    }, { writer });
+    const table = machineOf(
+      {
+        context: { seen: [], written: [] },
+        invoke: { id: "writer", src: "writer" },
+        on: {
+          row: { actions: forwardTo("writer") },
+          seen: note,
+          written: note,
+        },
+      },
+      { writer },
+    );
     const { host, actor } = await cluster.run(table);
     for (const event of eventsOf("row", upTo(5))) actor.send(event);
     await cluster.startHost(table);
@@ -230,14 +243,17 @@ function countingMall(buy: unknown): AnyStateMachine {
       open: { on: buy ? { buy: { actions: buy } } : {} },
     },
   });
-  return machineOf({
-    invoke: { id: "shop", src: "child" },
-    on: {
-      buy: { actions: [log, forward] },
-      look: { actions: forward },
-      open: { actions: forward },
+  return machineOf(
+    {
+      invoke: { id: "shop", src: "child" },
+      on: {
+        buy: { actions: [log, forward] },
+        look: { actions: forward },
+        open: { actions: forward },
+      },
     },
-  }, { child });
+    { child },
+  );
 }
 
 function failsIf(isBroken: (step: Step) => boolean): unknown {
@@ -344,15 +360,18 @@ function wildcardMall(): AnyStateMachine {
     },
   });
   const forward = forwardTo("shop");
-  return machineOf({
-    invoke: { id: "shop", src: "child" },
-    on: {
-      buy: { actions: [log, forward] },
-      look: { actions: forward },
-      browse: { actions: forward },
-      open: { actions: forward },
+  return machineOf(
+    {
+      invoke: { id: "shop", src: "child" },
+      on: {
+        buy: { actions: [log, forward] },
+        look: { actions: forward },
+        browse: { actions: forward },
+        open: { actions: forward },
+      },
     },
-  }, { child });
+    { child },
+  );
 }
 
 testKinds(kinds, 'a child postpones with "*"', async (cluster) => {
@@ -379,9 +398,10 @@ testKinds(
 
 testKinds(kinds, "a child's postpone can't have actions", async (cluster) => {
   const child = machineOf({ on: { buy: { ...postpone, actions: log } } });
-  const machine = machineOf({
-    on: { start: { actions: spawnChild("child") } },
-  }, { child });
+  const machine = machineOf(
+    { on: { start: { actions: spawnChild("child") } } },
+    { child },
+  );
   const { actor } = await cluster.run(machine);
   await assert.rejects(
     cluster.settle(actor.ask({ type: "start" })),

@@ -24,31 +24,37 @@ function sold(by: string): unknown {
 /** Forwards `buy` to the shops `a` and `b`, which have these actions for it, and open one by one. */
 function mall(a: unknown, b: unknown): AnyStateMachine {
   const open = forwardTo((({ event }: Step) => event.shop) as never);
-  return machineOf({
-    invoke: [{ id: "a", src: "a" }, { id: "b", src: "b" }],
-    on: {
-      buy: { actions: [forwardTo("a"), forwardTo("b")] },
-      open: { actions: open },
-      note: { actions: answer(() => null) },
-      sold: { actions: log },
+  return machineOf(
+    {
+      invoke: [{ id: "a", src: "a" }, { id: "b", src: "b" }],
+      on: {
+        buy: { actions: [forwardTo("a"), forwardTo("b")] },
+        open: { actions: open },
+        note: { actions: answer(() => null) },
+        sold: { actions: log },
+      },
     },
-  }, { a: shop(a), b: shop(b) });
+    { a: shop(a), b: shop(b) },
+  );
 }
 
 /** Keeps the caller of `buy`, forwards that to a shop, and answers at `decide`. */
 function keeper(sell: unknown, config: object = {}): AnyStateMachine {
   const keep = change(({ event }) => ({ caller: event.reply }));
   const to = (({ context }: Step) => context.caller) as never;
-  return machineOf({
-    invoke: { id: "a", src: "a" },
-    on: {
-      buy: { actions: [keep, forwardTo("a")] },
-      open: { actions: forwardTo("a") },
-      sold: { actions: log },
-      decide: { actions: reply((() => "parent") as never, { to }) },
+  return machineOf(
+    {
+      invoke: { id: "a", src: "a" },
+      on: {
+        buy: { actions: [keep, forwardTo("a")] },
+        open: { actions: forwardTo("a") },
+        sold: { actions: log },
+        decide: { actions: reply((() => "parent") as never, { to }) },
+      },
+      ...config,
     },
-    ...config,
-  }, { a: shop(sell) });
+    { a: shop(sell) },
+  );
 }
 
 testKinds(

@@ -113,11 +113,10 @@ Deno.test("a long inbox is searched once, however slowly its actor works it off"
 });
 
 for (
-  const [what, later, waitMs] of [["is found", [], 330_000], [
-    "is passed by no later one",
-    [2],
-    30_000,
-  ]] as const
+  const [what, later, waitMs] of [
+    ["is found", [], 330_000],
+    ["is passed by no later one", [2], 30_000],
+  ] as const
 ) {
   Deno.test(`an event that appears behind the search ${what}`, async () => {
     // As on PostgreSQL, the transaction of `note` 1 commits after later ones.

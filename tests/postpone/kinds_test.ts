@@ -86,17 +86,20 @@ function parentOf(
   const forwards = types.map((type) => [type, does(forwardTo("child"))]);
   const invoke = { id: "child", src: "child", systemId };
   return () =>
-    machineOf({
-      initial: "open",
-      states: {
-        open: {
-          invoke,
-          on: { ...Object.fromEntries(forwards), close: "closed" },
+    machineOf(
+      {
+        initial: "open",
+        states: {
+          open: {
+            invoke,
+            on: { ...Object.fromEntries(forwards), close: "closed" },
+          },
+          closed: {},
         },
-        closed: {},
+        on: more,
       },
-      on: more,
-    }, { child });
+      { child },
+    );
 }
 
 const tellsSold = sendParent(
@@ -161,19 +164,25 @@ const cases: Record<string, Case> = {
     log: [1, 2, 3],
   },
   "logging, copying or keeping an event promises no answer": {
-    machine: on({
-      logged: does(({ event }: Step) => Object.entries(event).join(), log),
-      copied: does(change(({ event }) => ({ last: { ...event } })), log),
-      kept: does(change(({ event }) => ({ last: event })), log),
-      given: { target: ".working", actions: log },
-      audit: does(keep, late(() => 0)),
-    }, {
-      initial: "idle",
-      states: {
-        idle: {},
-        working: { invoke: { src: "work", input: ({ event }: Step) => event } },
+    machine: on(
+      {
+        logged: does(({ event }: Step) => Object.entries(event).join(), log),
+        copied: does(change(({ event }) => ({ last: { ...event } })), log),
+        kept: does(change(({ event }) => ({ last: event })), log),
+        given: { target: ".working", actions: log },
+        audit: does(keep, late(() => 0)),
       },
-    }, { work: fromPromise(() => new Promise(() => {})) }),
+      {
+        initial: "idle",
+        states: {
+          idle: {},
+          working: {
+            invoke: { src: "work", input: ({ event }: Step) => event },
+          },
+        },
+      },
+      { work: fromPromise(() => new Promise(() => {})) },
+    ),
     asks: ["logged", "copied", "kept", "given"],
     outcomes: [[1], [1, 2], [1, 2, 3], [1, 2, 3, 4]],
   },
@@ -268,35 +277,39 @@ const cases: Record<string, Case> = {
     log: [0],
   },
   "an ask behind the one that finishes its actor rejects": {
-    machine: on({ finish: { target: ".over", actions: log } }, {
-      initial: "open",
-      states: { open: {}, over: { type: "final" } },
-    }),
+    machine: on(
+      { finish: { target: ".over", actions: log } },
+      { initial: "open", states: { open: {}, over: { type: "final" } } },
+    ),
     asks: [["finish", "finish"]],
     outcomes: [[1], "ended"],
   },
   "a refusal reaches its caller, and undoes the step": {
-    machine: on({
-      add: does(log),
-      close: {
-        target: ".closed",
-        actions: [
-          log,
-          emit({ type: "closed" }),
-          sendTo(({ self }) => self, { type: "add" }),
-          answer(refuse),
-        ],
-      },
-      state: does(
-        reply(
-          (({ self }: { self: { getSnapshot(): { value: string } } }) =>
-            self.getSnapshot().value) as never,
+    machine: on(
+      {
+        add: does(log),
+        close: {
+          target: ".closed",
+          actions: [
+            log,
+            emit({ type: "closed" }),
+            sendTo(({ self }) => self, { type: "add" }),
+            answer(refuse),
+          ],
+        },
+        state: does(
+          reply(
+            (({ self }: { self: { getSnapshot(): { value: string } } }) =>
+              self.getSnapshot().value) as never,
+          ),
         ),
-      ),
-    }, {
-      initial: "open",
-      states: { open: { invoke: { src: "idle" } }, closed: {} },
-    }, { idle: fromCallback(() => {}) }),
+      },
+      {
+        initial: "open",
+        states: { open: { invoke: { src: "idle" } }, closed: {} },
+      },
+      { idle: fromCallback(() => {}) },
+    ),
     asks: ["add", "close", "state", "add"],
     outcomes: [[1], "no", "open", [1, 4]],
   },
@@ -459,9 +472,10 @@ const cases: Record<string, Case> = {
     outcomes: ["unhandled"],
   },
   "a request that finishes its actor without an answer rejects": {
-    machine: on({
-      pay: [{ guard: () => false, actions: logAndAnswer }, ".over"],
-    }, { initial: "open", states: { open: {}, over: { type: "final" } } }),
+    machine: on(
+      { pay: [{ guard: () => false, actions: logAndAnswer }, ".over"] },
+      { initial: "open", states: { open: {}, over: { type: "final" } } },
+    ),
     asks: ["pay"],
     outcomes: ["unanswered"],
   },
@@ -496,9 +510,15 @@ const cases: Record<string, Case> = {
     outcomes: [1, []],
   },
   "a promise answers although its step has finished the actor": {
-    machine: on({
-      get: { target: ".over", actions: answer(() => Promise.resolve("last")) },
-    }, { initial: "open", states: { open: {}, over: { type: "final" } } }),
+    machine: on(
+      {
+        get: {
+          target: ".over",
+          actions: answer(() => Promise.resolve("last")),
+        },
+      },
+      { initial: "open", states: { open: {}, over: { type: "final" } } },
+    ),
     asks: ["get"],
     outcomes: ["last"],
   },
@@ -548,10 +568,13 @@ const cases: Record<string, Case> = {
     log: [],
   },
   "a refusal in the entry of a state undoes the step": {
-    machine: on({ pay: { target: ".paid", actions: log } }, {
-      initial: "open",
-      states: { open: {}, paid: { entry: answer(refuse) } },
-    }),
+    machine: on(
+      { pay: { target: ".paid", actions: log } },
+      {
+        initial: "open",
+        states: { open: {}, paid: { entry: answer(refuse) } },
+      },
+    ),
     asks: ["pay", "pay"],
     outcomes: ["no", "no"],
     log: [],
@@ -568,15 +591,18 @@ const cases: Record<string, Case> = {
     log: [],
   },
   "a refused step neither sets nor cancels a timer": {
-    machine: on({ leave: ".gone", set: does(logs(() => "set")) }, {
-      initial: "here",
-      states: {
-        here: { after: { 60_000: does(logs(() => "kept")) } },
-        gone: {
-          entry: [raise({ type: "set" }, { delay: 1 }), answer(refuse)],
+    machine: on(
+      { leave: ".gone", set: does(logs(() => "set")) },
+      {
+        initial: "here",
+        states: {
+          here: { after: { 60_000: does(logs(() => "kept")) } },
+          gone: {
+            entry: [raise({ type: "set" }, { delay: 1 }), answer(refuse)],
+          },
         },
       },
-    }),
+    ),
     asks: ["leave"],
     outcomes: ["no"],
     afterMs: 60_000,
@@ -679,25 +705,36 @@ const cases: Record<string, Case> = {
     outcomes: ["later", "no", []],
   },
   "a late answer leaves the step that finishes its actor": {
-    machine: on({
-      check: does(keep),
-      decide: { target: ".over", actions: late(() => "last") },
-    }, { initial: "open", states: { open: {}, over: { type: "final" } } }),
+    machine: on(
+      {
+        check: does(keep),
+        decide: { target: ".over", actions: late(() => "last") },
+      },
+      { initial: "open", states: { open: {}, over: { type: "final" } } },
+    ),
     asks: ["check", "decide"],
     outcomes: ["last", []],
   },
   "a refused step doesn't finish its actor": {
-    machine: on({
-      add: does(log),
-      quit: { target: ".over", actions: answer(refuse) },
-    }, { initial: "open", states: { open: {}, over: { type: "final" } } }),
+    machine: on(
+      { add: does(log), quit: { target: ".over", actions: answer(refuse) } },
+      { initial: "open", states: { open: {}, over: { type: "final" } } },
+    ),
     asks: ["quit", "add"],
     outcomes: ["no", [2]],
   },
   "a refusal in a child is no error for its parent": {
-    machine: on({ pay: does(forwardTo("child")) }, {
-      invoke: { id: "child", src: "child", onError: does(logs(() => "error")) },
-    }, { child: machineOf({ on: { pay: does(answer(refuse)) } }) }),
+    machine: on(
+      { pay: does(forwardTo("child")) },
+      {
+        invoke: {
+          id: "child",
+          src: "child",
+          onError: does(logs(() => "error")),
+        },
+      },
+      { child: machineOf({ on: { pay: does(answer(refuse)) } }) },
+    ),
     asks: ["pay", "pay"],
     outcomes: ["no", "no"],
     log: [],
@@ -747,56 +784,75 @@ const cases: Record<string, Case> = {
     outcomes: ["unanswered", []],
   },
   "an ask rejects when the child that has its reply crashes": {
-    machine: on({ "*": does(forwardTo("child")) }, {
-      invoke: { id: "child", src: "child", onError: does(logs(() => "error")) },
-    }, {
-      child: machineOf({
-        on: { find: does(keep), fail: does(change(refuse)) },
-      }),
-    }),
+    machine: on(
+      { "*": does(forwardTo("child")) },
+      {
+        invoke: {
+          id: "child",
+          src: "child",
+          onError: does(logs(() => "error")),
+        },
+      },
+      {
+        child: machineOf({
+          on: { find: does(keep), fail: does(change(refuse)) },
+        }),
+      },
+    ),
     asks: ["find", "fail"],
     outcomes: ["unanswered", ["error"]],
     failsChild: true,
   },
   "an ask rejects when the promise that has its reply settles without an answer":
     {
-      machine: on({ find: ".busy" }, {
+      machine: on(
+        { find: ".busy" },
+        {
+          initial: "idle",
+          states: {
+            idle: {},
+            busy: {
+              invoke: {
+                src: "work",
+                input: ({ event }: Step) => ({
+                  n: event.n,
+                  caller: event.reply,
+                }),
+                onDone: "idle",
+                onError: "idle",
+              },
+            },
+          },
+        },
+        {
+          work: fromPromise(async ({ input }: { input: Step["event"] }) => {
+            const n = await input.n;
+            if (n === 2) refuse();
+            if (n === 3) input.caller("found");
+          }),
+        },
+      ),
+      asks: ["find", "find", "find"],
+      outcomes: ["unanswered", "unanswered", "found"],
+      failsChild: true,
+    },
+  "a late answer leaves the step that handles the error of a promise": {
+    machine: on(
+      { find: { target: ".busy", actions: keep } },
+      {
         initial: "idle",
         states: {
           idle: {},
           busy: {
             invoke: {
               src: "work",
-              input: ({ event }: Step) => ({ n: event.n, caller: event.reply }),
-              onDone: "idle",
-              onError: "idle",
+              onError: { target: "idle", actions: late(() => "failed") },
             },
           },
         },
-      }, {
-        work: fromPromise(async ({ input }: { input: Step["event"] }) => {
-          const n = await input.n;
-          if (n === 2) refuse();
-          if (n === 3) input.caller("found");
-        }),
-      }),
-      asks: ["find", "find", "find"],
-      outcomes: ["unanswered", "unanswered", "found"],
-      failsChild: true,
-    },
-  "a late answer leaves the step that handles the error of a promise": {
-    machine: on({ find: { target: ".busy", actions: keep } }, {
-      initial: "idle",
-      states: {
-        idle: {},
-        busy: {
-          invoke: {
-            src: "work",
-            onError: { target: "idle", actions: late(() => "failed") },
-          },
-        },
       },
-    }, { work: fromPromise(() => Promise.reject(new Error("no"))) }),
+      { work: fromPromise(() => Promise.reject(new Error("no"))) },
+    ),
     asks: ["find"],
     outcomes: ["failed"],
     failsChild: true,
@@ -873,25 +929,29 @@ const cases: Record<string, Case> = {
     sendTo(({ self }) => self, copy)
   ),
   "a promise that returns its reply has passed it on": {
-    machine: on({ find: ".busy", found: does(answer(() => "found")) }, {
-      initial: "idle",
-      states: {
-        idle: {},
-        busy: {
-          invoke: {
-            src: "work",
-            input: ({ event }: Step) => ({ reply: event.reply }),
-            onDone: does(raise(
-              (({ event }: Step) => ({
-                ...event.output,
-                type: "found",
-              })) as never,
-              { delay: 10 },
-            )),
+    machine: on(
+      { find: ".busy", found: does(answer(() => "found")) },
+      {
+        initial: "idle",
+        states: {
+          idle: {},
+          busy: {
+            invoke: {
+              src: "work",
+              input: ({ event }: Step) => ({ reply: event.reply }),
+              onDone: does(raise(
+                (({ event }: Step) => ({
+                  ...event.output,
+                  type: "found",
+                })) as never,
+                { delay: 10 },
+              )),
+            },
           },
         },
       },
-    }, { work: fromPromise(({ input }) => Promise.resolve(input)) }),
+      { work: fromPromise(({ input }) => Promise.resolve(input)) },
+    ),
     asks: ["find"],
     outcomes: ["found"],
   },
@@ -1061,13 +1121,17 @@ testKinds(kinds, "a refusal leaves the running work alone", async (cluster) => {
     return () => seen.push("stopped");
   });
   const { actor } = await cluster.run(
-    on({
-      pay: does(answer(refuse)),
-      quit: { target: ".closed", actions: answer(refuse) },
-    }, {
-      initial: "open",
-      states: { open: { invoke: { src: "work" } }, closed: {} },
-    }, { work })(),
+    on(
+      {
+        pay: does(answer(refuse)),
+        quit: { target: ".closed", actions: answer(refuse) },
+      },
+      {
+        initial: "open",
+        states: { open: { invoke: { src: "work" } }, closed: {} },
+      },
+      { work },
+    )(),
   );
   for (const type of ["pay", "quit"]) {
     await assert.rejects(cluster.settle(actor.ask({ type })), /^Error: no$/);

@@ -82,16 +82,19 @@ export function twoShops(buy: unknown, context: object = {}): AnyStateMachine {
   const fail = change(() => {
     throw new Error("broken");
   });
-  return machineOf({
-    context,
-    invoke: [{ id: "b", src: "shop" }, { id: "1", src: "shop" }],
-    on: {
-      buy: { actions: forwardTo(({ event }: Step) => event.at) },
-      open: { actions: [forwardTo("b"), forwardTo("1")] },
-      stay: { actions: forwardTo("1") },
-      crash: { actions: fail },
+  return machineOf(
+    {
+      context,
+      invoke: [{ id: "b", src: "shop" }, { id: "1", src: "shop" }],
+      on: {
+        buy: { actions: forwardTo(({ event }: Step) => event.at) },
+        open: { actions: [forwardTo("b"), forwardTo("1")] },
+        stay: { actions: forwardTo("1") },
+        crash: { actions: fail },
+      },
     },
-  }, { shop: shop(buy, { on: { stay: postpone } }) });
+    { shop: shop(buy, { on: { stay: postpone } }) },
+  );
 }
 
 /** Runs `save` after each `deposit`, and lets further ones wait meanwhile. */

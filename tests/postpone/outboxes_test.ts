@@ -124,11 +124,10 @@ testKinds(
   async (cluster) => {
     const start = () =>
       cluster.start({ durable: { store: new MemoryStore() } });
-    const sides = [[await start(), "left", "right"], [
-      await start(),
-      "right",
-      "left",
-    ]] as const;
+    const sides = [
+      [await start(), "left", "right"],
+      [await start(), "right", "left"],
+    ] as const;
     const count = change(({ context }) => ({ items: context.items + 1 }));
     for (const [node, own, other] of sides) {
       const burst = sends(node, other, () => eventsOf("item", upTo(100)));
@@ -208,15 +207,18 @@ testKinds(
       },
     });
     const forward = { actions: forwardTo("child") };
-    const machine = machineOf({
-      invoke: { id: "child", src: "child" },
-      on: {
-        buy: forward,
-        paid: forward,
-        open: forward,
-        taken: { actions: log },
+    const machine = machineOf(
+      {
+        invoke: { id: "child", src: "child" },
+        on: {
+          buy: forward,
+          paid: forward,
+          open: forward,
+          taken: { actions: log },
+        },
       },
-    }, { child });
+      { child },
+    );
     const node = await cluster.startHost(machine, { postponedMax: 5 });
     const pay = sends(node, name, () => eventsOf("paid", upTo(3)));
     node.host("bank", machineOf({ on: { pay: { actions: pay } } }));
@@ -277,15 +279,18 @@ testKinds(
       const items = sends(node, "depot", () => eventsOf("item", upTo(100)));
       const forward = { actions: forwardTo("shop") };
       const says = (text: string) => ({ actions: answer(() => text) });
-      return machineOf({
-        invoke: { id: "shop", src: "shop" },
-        on: { buy: forward, open: forward, bid: says("accepted") },
-        initial: "open",
-        states: {
-          open: { after: { 20_000: { actions: log }, 60_000: "closed" } },
-          closed: { on: { bid: says("too late") } },
+      return machineOf(
+        {
+          invoke: { id: "shop", src: "shop" },
+          on: { buy: forward, open: forward, bid: says("accepted") },
+          initial: "open",
+          states: {
+            open: { after: { 20_000: { actions: log }, 60_000: "closed" } },
+            closed: { on: { bid: says("too late") } },
+          },
         },
-      }, { shop: shop(items) });
+        { shop: shop(items) },
+      );
     };
     const first = await cluster.start(), actor = cluster.actorAt(first);
     cluster.host(first, auctionAt(first));

@@ -124,9 +124,11 @@ const fail = change(() => {
 
 for (
   const [cause, before, after] of [
-    ["a new version takes a waiting event", { on: { job: postpone } }, {
-      on: { job: { actions: log } },
-    }],
+    [
+      "a new version takes a waiting event",
+      { on: { job: postpone } },
+      { on: { job: { actions: log } } },
+    ],
     ["an earlier timer frees an event that throws", heldFor20s(fail)],
   ] as const
 ) {
@@ -180,21 +182,24 @@ function parentOf(
       failing: { on: { go: { actions: fail } } },
     },
   });
-  return machineOf({
-    invoke: { id: "child", src: "child", ...handlers },
-    on: { go: { actions: forwardTo("child") } },
-    initial: "busy",
-    states: {
-      busy: { on: { job: postpone, ready: "idle" } },
-      idle: {
-        on: {
-          job: { actions: log },
-          bye: { actions: logs(() => "bye") },
+  return machineOf(
+    {
+      invoke: { id: "child", src: "child", ...handlers },
+      on: { go: { actions: forwardTo("child") } },
+      initial: "busy",
+      states: {
+        busy: { on: { job: postpone, ready: "idle" } },
+        idle: {
+          on: {
+            job: { actions: log },
+            bye: { actions: logs(() => "bye") },
+          },
         },
+        closed: {},
       },
-      closed: {},
     },
-  }, { child });
+    { child },
+  );
 }
 
 const close = { target: ".closed", actions: logs(() => "end") };
@@ -256,17 +261,22 @@ testKinds(
         over: { type: "final" },
       },
     });
-    const { actor } = await cluster.run(machineOf({
-      initial: "idle",
-      on: { "xstate.done.actor.child": { actions: logs(() => "end") } },
-      states: {
-        idle: { on: { job: "busy" } },
-        busy: {
-          invoke: { id: "child", src: "child" },
-          on: { job: postpone, ready: "idle" },
+    const { actor } = await cluster.run(
+      machineOf(
+        {
+          initial: "idle",
+          on: { "xstate.done.actor.child": { actions: logs(() => "end") } },
+          states: {
+            idle: { on: { job: "busy" } },
+            busy: {
+              invoke: { id: "child", src: "child" },
+              on: { job: postpone, ready: "idle" },
+            },
+          },
         },
-      },
-    }, { child }));
+        { child },
+      ),
+    );
     for (const event of eventsOf("job", upTo(3))) actor.send(event);
     await cluster.advance(40_000);
     const { log } = await cluster.contextOf(actor);
@@ -304,13 +314,18 @@ testKinds(
     });
     const to = (({ event }: Step) => `child ${event.n}`) as never;
     const actor = cluster.actorAt(
-      await cluster.startHost(machineOf({
-        invoke: upTo(12).map((n) => ({ id: `child ${n}`, src: "child" })),
-        on: {
-          job: { actions: sendTo(to, { type: "job" } as never) },
-          ping: { actions: answer(() => "pong") },
-        },
-      }, { child })),
+      await cluster.startHost(
+        machineOf(
+          {
+            invoke: upTo(12).map((n) => ({ id: `child ${n}`, src: "child" })),
+            on: {
+              job: { actions: sendTo(to, { type: "job" } as never) },
+              ping: { actions: answer(() => "pong") },
+            },
+          },
+          { child },
+        ),
+      ),
     );
     for (let round = 0; round < 40; round++) {
       for (const event of eventsOf("job", upTo(12))) actor.send(event);

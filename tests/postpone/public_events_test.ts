@@ -25,10 +25,13 @@ for (const type of ["*", "rookery.*", "rookery.members"]) {
     `the members of a group wait under "${type}"`,
     async (cluster) => {
       const { actor, caller } = await cluster.run(
-        busyWith({ [type]: postpone }, {
-          invoke: { src: fromGroup("lamps") },
-          on: { "rookery.members": { actions: note } },
-        }),
+        busyWith(
+          { [type]: postpone },
+          {
+            invoke: { src: fromGroup("lamps") },
+            on: { "rookery.members": { actions: note } },
+          },
+        ),
       );
       actor.send({ type: "wake" });
       await cluster.advance(1_000);
@@ -51,13 +54,16 @@ testKinds(
       seen: [...context.seen, [event.name, event.snapshot.context.count]],
     }));
     const { actor, caller } = await cluster.run(
-      busyWith({ "*": postpone }, {
-        invoke: { src: fromGroup("meters") },
-        on: {
-          "rookery.snapshot": { actions: noteCount },
-          read: { actions: () => {} },
+      busyWith(
+        { "*": postpone },
+        {
+          invoke: { src: fromGroup("meters") },
+          on: {
+            "rookery.snapshot": { actions: noteCount },
+            read: { actions: () => {} },
+          },
         },
-      }),
+      ),
       { postponedMax: 10 },
     );
     const meter = createMachine({
@@ -101,9 +107,10 @@ testKinds(
   ["keyed", "saved"],
   "a waiting list of who is present moves with its key, whatever that accepts",
   async (cluster) => {
-    const machine = busyWith({ "*": postpone }, {
-      on: { "rookery.presence": { actions: note } },
-    });
+    const machine = busyWith(
+      { "*": postpone },
+      { on: { "rookery.presence": { actions: note } } },
+    );
     const options = { accepts: v.object({ type: v.literal("open") }) };
     const { actor, host } = await cluster.run(machine, options);
     const handle = host.actor("desk", "1") as any;
@@ -128,10 +135,10 @@ for (const [form, save] of Object.entries(postponing)) {
     `a raised event waits for postpone ${form}, although an outer state handles it`,
     async (cluster) => {
       const { actor } = await cluster.run(
-        busyWith({ save, edit: { actions: raise({ type: "save" }) } }, {
-          entry: raise({ type: "save" }),
-          on: { save: { actions: note } },
-        }),
+        busyWith(
+          { save, edit: { actions: raise({ type: "save" }) } },
+          { entry: raise({ type: "save" }), on: { save: { actions: note } } },
+        ),
       );
       await cluster.settle(actor.ask({ type: "edit" }));
       assert.deepEqual((await cluster.contextOf(actor)).seen, []);
@@ -146,15 +153,20 @@ for (const [form, save] of Object.entries(postponing)) {
     `an event that its own step raises again waits for postpone ${form}`,
     async (cluster) => {
       const again = raise(({ event }: any) => event);
-      const { actor } = await cluster.run(busyWith({}, {
-        initial: "new",
-        on: { save: { actions: note } },
-        states: {
-          new: { on: { save: { target: "busy", actions: again } } },
-          busy: { on: { save, open: "idle" } },
-          idle: {},
-        },
-      }));
+      const { actor } = await cluster.run(
+        busyWith(
+          {},
+          {
+            initial: "new",
+            on: { save: { actions: note } },
+            states: {
+              new: { on: { save: { target: "busy", actions: again } } },
+              busy: { on: { save, open: "idle" } },
+              idle: {},
+            },
+          },
+        ),
+      );
       actor.send({ type: "save" });
       await cluster.advance(1_000);
       assert.deepEqual((await cluster.contextOf(actor)).seen, []);
@@ -167,9 +179,10 @@ for (const [form, save] of Object.entries(postponing)) {
 
 testKinds(kinds, 'a raised event doesn\'t wait under "*"', async (cluster) => {
   const { actor } = await cluster.run(
-    busyWith({ "*": postpone, edit: { actions: raise({ type: "save" }) } }, {
-      on: { save: { actions: note } },
-    }),
+    busyWith(
+      { "*": postpone, edit: { actions: raise({ type: "save" }) } },
+      { on: { save: { actions: note } } },
+    ),
   );
   const { context } = await cluster.settle(actor.ask({ type: "edit" }));
   assert.deepEqual(context.seen, ["save"]);

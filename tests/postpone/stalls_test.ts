@@ -88,10 +88,13 @@ testKinds(
 testKinds(kinds, "the events of a child machine can stall", async (cluster) => {
   const node = await alone(
     cluster,
-    machineOf({
-      invoke: { id: "till", src: "shop" },
-      on: { buy: { actions: sendTo("till", { type: "buy" }) } },
-    }, { shop: shop(log) }),
+    machineOf(
+      {
+        invoke: { id: "till", src: "shop" },
+        on: { buy: { actions: sendTo("till", { type: "buy" }) } },
+      },
+      { shop: shop(log) },
+    ),
   );
   cluster.actorAt(node).send({ type: "buy" });
   await cluster.advance(7 * minuteMs);
@@ -137,10 +140,13 @@ for (const place of ["its inbox", "an outbox"]) {
     `an actor with a full child reports that the end of its wait may be held up in ${place}`,
     async (cluster) => {
       const forward = { actions: [log, forwardTo("till")] };
-      const machine = machineOf({
-        invoke: { id: "till", src: "shop" },
-        on: { buy: forward, open: { actions: forwardTo("till") } },
-      }, { shop: shop(log) });
+      const machine = machineOf(
+        {
+          invoke: { id: "till", src: "shop" },
+          on: { buy: forward, open: { actions: forwardTo("till") } },
+        },
+        { shop: shop(log) },
+      );
       const node = await alone(cluster, machine, { postponedMax: 2 });
       const actor = cluster.actorAt(node);
       const events = [...eventsOf("buy", upTo(3)), { type: "open" }];
@@ -171,13 +177,16 @@ testKinds(
   async (cluster) => {
     const node = await alone(
       cluster,
-      machineOf({
-        invoke: { id: "till", src: "shop" },
-        on: {
-          pay: postpone,
-          buy: { actions: sendTo("till", { type: "buy" }) },
+      machineOf(
+        {
+          invoke: { id: "till", src: "shop" },
+          on: {
+            pay: postpone,
+            buy: { actions: sendTo("till", { type: "buy" }) },
+          },
         },
-      }, { shop: shop(log) }),
+        { shop: shop(log) },
+      ),
     );
     const actor = cluster.actorAt(node);
     for (const type of ["buy", "pay", "pay"]) {

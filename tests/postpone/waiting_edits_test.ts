@@ -44,20 +44,23 @@ for (const moves of [false, true]) {
 }
 
 /** Notes each purchase itself, and forwards it to a shop. */
-const mall = createMachine({
-  context: { sold: "", notes: "" },
-  invoke: { id: "shop", src: "shop" },
-  on: {
-    buy: {
-      actions: [
-        assign({ sold: ({ context, event }) => context.sold + event.item }),
-        forwardTo("shop"),
-      ],
+const mall = createMachine(
+  {
+    context: { sold: "", notes: "" },
+    invoke: { id: "shop", src: "shop" },
+    on: {
+      buy: {
+        actions: [
+          assign({ sold: ({ context, event }) => context.sold + event.item }),
+          forwardTo("shop"),
+        ],
+      },
+      open: { actions: forwardTo("shop") },
+      note: { actions: assign({ notes: "x" }) },
     },
-    open: { actions: forwardTo("shop") },
-    note: { actions: assign({ notes: "x" }) },
   },
-}, { actors: { shop } });
+  { actors: { shop } },
+);
 
 testPages(
   movingKinds,

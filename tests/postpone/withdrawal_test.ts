@@ -90,10 +90,10 @@ testKinds(
     await cluster.settle(actor.ask({ type: "ping" }));
     cluster.sim.network.setConditions({ delayMsMin: 50, delayMsMax: 50 });
     const abort = new AbortController();
-    const asked = actor.ask({ type: "buy", n: 1 }, {
-      ...patient,
-      signal: abort.signal,
-    });
+    const asked = actor.ask(
+      { type: "buy", n: 1 },
+      { ...patient, signal: abort.signal },
+    );
     cluster.sleep(20).then(() => abort.abort());
     assert.deepEqual(await cluster.outcomes([asked]), ["AbortError"]);
     await cluster.advance(1_000);

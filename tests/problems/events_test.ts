@@ -106,9 +106,11 @@ for (const kind of ["durable", "saved"] as const) {
     ]);
     s.isBroken = false;
     if (kind === "saved") pay(node, 3);
-    else {for (const key of "012") {
+    else {
+      for (const key of "012") {
         await s.sim.settle(node.actor("order", key).retry());
-      }}
+      }
+    }
     await s.sim.advanceAsync(60_000);
     assert.equal(
       changesIn(events, "actors_parked")[1],

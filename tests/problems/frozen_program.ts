@@ -43,9 +43,11 @@ const isEndless = /^(named|keyed|snapshot)$/.test(way!);
 const endMs = realMs() + (isEndless ? 60_000 : 3_000);
 while (!hasFired && realMs() < endMs) {
   if (way === "snapshot") await actor.snapshot();
-  else {await assert.rejects(actor.ask({ type: "print" }), {
+  else {
+    await assert.rejects(actor.ask({ type: "print" }), {
       code: "unhandled",
-    });}
+    });
+  }
   block(5);
 }
 console.log(hasFired ? "the timer has fired" : "the loop has ended");

@@ -32,12 +32,18 @@ async function pair(seed: number, way: typeof ways[number], hasActors = true) {
   const sim = simulation({ seed }), nodes: RunningNode[] = [];
   const [own, name, hub] = ["web@10.0.0.1", "worker@10.0.0.2", "hub@10.0.0.3"];
   const start = async (name: string, connect: string[] = []) => {
-    const node = await sim.settle(runNode({
-      ...connecting({ connect }),
-      ...way !== "gossip" && { topologies: {} },
-      ...name.startsWith("worker") && { durable: { store: new MemoryStore() } },
-      name,
-    }, { world: sim.host(name.split("@")[1]!) }));
+    const node = await sim.settle(
+      runNode(
+        {
+          ...connecting({ connect }),
+          ...way !== "gossip" && { topologies: {} },
+          ...name.startsWith("worker") &&
+            { durable: { store: new MemoryStore() } },
+          name,
+        },
+        { world: sim.host(name.split("@")[1]!) },
+      ),
+    );
     nodes.push(node);
     return node;
   };
@@ -85,18 +91,18 @@ scenario(
       await sim.advanceAsync(40_000);
       assert(scene.started.includes(`node ${peer.name}`), `${way}: no event`);
       await sim.advanceAsync(80_000);
-      assert.deepEqual([way, await scene.problems(), scene.lost()], [way, [
-        "node_unreachable warning",
-      ], [`${peer.name} silent`]]);
+      assert.deepEqual(
+        [way, await scene.problems(), scene.lost()],
+        [way, ["node_unreachable warning"], [`${peer.name} silent`]],
+      );
       host.setInterface("up");
       await sim.advanceAsync(10_000);
       await sim.settle(peer.connect(node.name));
       await sim.advanceAsync(1_000);
-      assert.deepEqual([way, await scene.problems(), scene.lost()], [
-        way,
-        [],
-        [],
-      ]);
+      assert.deepEqual(
+        [way, await scene.problems(), scene.lost()],
+        [way, [], []],
+      );
     }
   },
 );
@@ -118,12 +124,10 @@ scenario(
         }
         await sim.advanceAsync(40_000);
         const lost = end === "exit" ? [`${peer.name} closed`] : [];
-        assert.deepEqual([way, end, scene.started, scene.lost()], [
-          way,
-          end,
-          [],
-          lost,
-        ]);
+        assert.deepEqual(
+          [way, end, scene.started, scene.lost()],
+          [way, end, [], lost],
+        );
       }
     }
   },

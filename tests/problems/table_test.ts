@@ -182,11 +182,10 @@ Deno.test("the end of a part ends its details, but no part with a similar subjec
     { part: "overlay", name: "a, b" },
     actor("overlay a"),
   ];
-  const own: About[] = [{ part: "overlay", name: "a", detail: "b" }, {
-    detail: "b",
-    name: "a",
-    part: "overlay",
-  }];
+  const own: About[] = [
+    { part: "overlay", name: "a", detail: "b" },
+    { detail: "b", name: "a", part: "overlay" },
+  ];
   for (const about of [...own, ...others]) problems.raise({ ...lost, about });
   assert.deepEqual(problems.list().map(({ count }) => count), [2, 1, 1]);
   problems.end(lost.kind, { part: "overlay", name: "a" });

@@ -300,11 +300,10 @@ for (const [kind, [host, ...name]] of Object.entries(kinds)) {
 }
 
 for (
-  const [kind, count, ms] of [["in-memory", 13_000, 1_800], [
-    "durable",
-    4_000,
-    400,
-  ]] as const
+  const [kind, count, ms] of [
+    ["in-memory", 13_000, 1_800],
+    ["durable", 4_000, 400],
+  ] as const
 ) {
   Deno.test(`events for a slow ${kind} actor don't time out while it takes those before them`, async () => {
     await using world = await setUp();
@@ -369,10 +368,10 @@ Deno.test("a backlog asks for a pause before it is full, and has a share for eac
     return count;
   };
   assert.equal(fill("a", "event"), SHARE_MAX);
-  assert.deepEqual([backlog.isBehind("a"), backlog.isBehind("e")], [
-    true,
-    false,
-  ]);
+  assert.deepEqual(
+    [backlog.isBehind("a"), backlog.isBehind("e")],
+    [true, false],
+  );
   assert.equal(fill("b", "event"), SHARE_MAX);
   assert.equal(backlog.isBehind("e"), true);
   assert.deepEqual(["c", "d", "e"].map((to) => fill(to, "event")), [

@@ -137,9 +137,10 @@ Deno.test("drain_ms sets the limit on the real clock", async () => {
   for (const [drain_ms, expected] of [[0, "failed"], [60_000, 7]] as const) {
     const node = await startNode({ topologies: {}, drain_ms });
     const work = Promise.withResolvers<number>();
-    const answer = node.spawn("slow", worker(() => work.promise)).ask({
-      type: "work",
-    }, { timeoutMs: 60_000 })
+    const answer = node.spawn("slow", worker(() => work.promise)).ask(
+      { type: "work" },
+      { timeoutMs: 60_000 },
+    )
       .catch(() => "failed");
     const stopped = node.stop();
     if (drain_ms === 0) await stopped;

@@ -74,12 +74,10 @@ Deno.test("after ten minutes, large finished actors beyond the budget lose only 
   await sim.advanceAsync(20_000);
   for (const [name, expected] of [["a", 7], ["report", {}]] as const) {
     const { status, value, context, output } = await named(name);
-    assert.deepEqual([status, value, { ...context as object }, output], [
-      "done",
-      "clean",
-      {},
-      expected,
-    ]);
+    assert.deepEqual(
+      [status, value, { ...context as object }, output],
+      ["done", "clean", {}, expected],
+    );
     assert(isFreed(context, "file"));
   }
   await sim.advanceAsync(86_400_000);
@@ -113,12 +111,15 @@ for (const ageMs of [0, 86_400_000]) {
 Deno.test("stop() frees a long table without measuring each row", async () => {
   await using world = await lone();
   let reads = 0;
-  const row = new Proxy({}, {
-    ownKeys() {
-      reads++;
-      return [];
+  const row = new Proxy(
+    {},
+    {
+      ownKeys() {
+        reads++;
+        return [];
+      },
     },
-  });
+  );
   const rows = Array.from({ length: 5_000 }, (_, n) => [n, row]);
   const table = await world.run("table", { result: Object.fromEntries(rows) });
   for (const name of "ab") await world.run(name);

@@ -207,10 +207,12 @@ Deno.test({
   const find = (files: Options["files"]): Promise<string> =>
     lookups(`https://127.0.0.1:${port}`, { files })();
   for (
-    const [code, advice] of [[400, "selector"], [401, "revoked"], [
-      503,
-      "overloaded",
-    ], [403, "role"]] as const
+    const [code, advice] of [
+      [400, "selector"],
+      [401, "revoked"],
+      [503, "overloaded"],
+      [403, "role"],
+    ] as const
   ) {
     status = code;
     assert.match(

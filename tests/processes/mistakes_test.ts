@@ -145,9 +145,11 @@ for (const kind of Object.keys(kinds)) {
 
   Deno.test(`${kind}: the step decides whether a call from Erlang was handled`, async () => {
     let calls = 0;
-    await using it = await running(kind, {
-      on: { go: { guard: () => ++calls === 2, actions() {} } },
-    }, { erlang: { go: {}, price: { reply: t.int } } });
+    await using it = await running(
+      kind,
+      { on: { go: { guard: () => ++calls === 2, actions() {} } } },
+      { erlang: { go: {}, price: { reply: t.int } } },
+    );
     const answers = [], unhandled = tuple(atom("error"), atom("unhandled"));
     for (const type of ["go", "go", "price"].map(atom)) {
       const request = kind === "spawned" ? type : tuple("1", type);
@@ -239,10 +241,7 @@ Deno.test("a machine that has run keeps its definition, and the labels of its gu
   assert.equal(config.on.go[1]!.guard, isOpen);
   assert.deepEqual(
     machine.root.transitions.get("go")!.map(({ guard }) => guardOf(guard)),
-    [{ type: "inline", code: "!isOpen()" }, {
-      type: "named",
-      name: "isOpen",
-    }],
+    [{ type: "inline", code: "!isOpen()" }, { type: "named", name: "isOpen" }],
   );
 });
 

@@ -100,11 +100,10 @@ Deno.test("spawn during its supervisor's backoff has the crash as its cause, and
 Deno.test("spawn refuses a machine with names that it doesn't implement", async () => {
   await using all = new Replicas();
   const node: Node = await all.start();
-  const machine = createMachine({
-    id: "till",
-    entry: "gret",
-    on: { pay: { guard: and([not("isPayd")]) } },
-  }, { actions: { greet() {} }, guards: { isPaid: () => true } });
+  const machine = createMachine(
+    { id: "till", entry: "gret", on: { pay: { guard: and([not("isPayd")]) } } },
+    { actions: { greet() {} }, guards: { isPaid: () => true } },
+  );
   const error = {
     name: "TypeError",
     message:
@@ -114,9 +113,10 @@ Deno.test("spawn refuses a machine with names that it doesn't implement", async 
   assert.throws(() => node.spawn("a", machine), error);
   assert.throws(() => node.supervisor("desk").spawn("a", machine), error);
   assert.throws(() => node.erlang.spawn("a", machine), error);
-  const parent = createMachine({ invoke: { src: "machine" } }, {
-    actors: { machine },
-  });
+  const parent = createMachine(
+    { invoke: { src: "machine" } },
+    { actors: { machine } },
+  );
   assert.throws(() => node.spawn("a", parent), error);
   assert.throws(
     () =>
@@ -133,9 +133,10 @@ Deno.test("spawn and host refuse a name whose implementation is undefined, or th
   const node: Node = await all.start();
   const child = createMachine({ id: "till", entry: "greet" });
   const inline = createMachine({ invoke: { src: child } });
-  const named = createMachine({ invoke: { src: "child" } }, {
-    actors: { child },
-  });
+  const named = createMachine(
+    { invoke: { src: "child" } },
+    { actors: { child } },
+  );
   const error = /till, entry: the action "greet" is not implemented/;
   for (
     const machine of [

@@ -92,10 +92,13 @@ Deno.test("an oversized request, reply, event or call fails alone", async () => 
   // Each fits, but not a batch of them.
   const bytes = limit / 2, text = "x".repeat(bytes);
   for (
-    const [event, answer] of [[{ type: "put", text }, "ok"], [{
-      type: "get",
-      bytes,
-    }, text]] as const
+    const [event, answer] of [
+      [{ type: "put", text }, "ok"],
+      [{
+        type: "get",
+        bytes,
+      }, text],
+    ] as const
   ) {
     const answers = await Promise.all([1, 2, 3].map(() => stored.ask(event)));
     assert.deepEqual(answers, [answer, answer, answer]);

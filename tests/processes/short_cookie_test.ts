@@ -23,10 +23,10 @@ function scene() {
   const tcp: TcpNetwork = {
     listen(at, handlers) {
       bound.push(at.address);
-      return world.tcp.listen({ ...at, address: "127.0.0.1" }, {
-        ...handlers,
-        listening: () => handlers.listening(at),
-      });
+      return world.tcp.listen(
+        { ...at, address: "127.0.0.1" },
+        { ...handlers, listening: () => handlers.listening(at) },
+      );
     },
     connect(to, handlers) {
       dialled.push(to.host);
@@ -104,10 +104,11 @@ Deno.test({
   ignore: needs("openssl"),
 }, async () => {
   const by = authority(), own = { ca: by.cert, ...issue({ by }) };
-  const kinds = [[false, 1], [{ ...own, verify: "none" }, 1], [
-    own,
-    0,
-  ]] as const;
+  const kinds = [
+    [false, 1],
+    [{ ...own, verify: "none" }, 1],
+    [own, 0],
+  ] as const;
   for (const [tls, count] of kinds) {
     const { start, events, dialled } = scene();
     await using node = await start("a@127.0.0.1", { address: "0.0.0.0", tls });

@@ -204,13 +204,16 @@ Deno.test("the next sweep is due at the first deadline, also of a request that h
   assert.equal(messaging.dueMs, 300);
   await pass(100);
   assert.equal(messaging.dueMs, 5_000);
-  messaging.request({ anywhere: "nobody" }, {
-    subject: Subject.SNAPSHOT,
-    content: 0,
-    deadlineMs,
-    isWork: false,
-    settle() {},
-  });
+  messaging.request(
+    { anywhere: "nobody" },
+    {
+      subject: Subject.SNAPSHOT,
+      content: 0,
+      deadlineMs,
+      isWork: false,
+      settle() {},
+    },
+  );
   assert.equal(messaging.dueMs, 300);
   messaging.close();
   messaging.deadline(0);

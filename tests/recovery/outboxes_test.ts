@@ -302,13 +302,16 @@ const report = {
 
 /** Fills the outbox, and then enters the state `busy`. */
 function meter(busy: object, work: () => Promise<unknown>): AnyStateMachine {
-  return createMachine({
-    entry: range(3).map(() =>
-      sendTo(refTo("cloud", "1"), { type: "item", n: 0, text })
-    ),
-    initial: "busy",
-    states: { busy, reported: { on: { again: "busy" } } },
-  }, { actors: { work: fromPromise(work) } });
+  return createMachine(
+    {
+      entry: range(3).map(() =>
+        sendTo(refTo("cloud", "1"), { type: "item", n: 0, text })
+      ),
+      initial: "busy",
+      states: { busy, reported: { on: { again: "busy" } } },
+    },
+    { actors: { work: fromPromise(work) } },
+  );
 }
 
 const invoking = { invoke: { src: "work", onDone: report, onError: report } };
@@ -373,10 +376,10 @@ Deno.test("a full actor survives a deployment that adds a child", async () => {
   node.host("child", createMachine({ entry: () => starts++ }));
   node.host(
     "hub",
-    createMachine({
-      entry,
-      invoke: { id: "child", src: "child", input: text },
-    }, { actors: { child: fromDurable("child") } }),
+    createMachine(
+      { entry, invoke: { id: "child", src: "child", input: text } },
+      { actors: { child: fromDurable("child") } },
+    ),
   );
   await all.sim.advanceAsync(2_000);
   const arrived = hostCloud(node);

@@ -44,30 +44,33 @@ function relay(
   firstItems: readonly number[] = [],
 ): AnyStateMachine {
   const target = to === child ? to : version.refTo(to, "1");
-  return createMachine({
-    context: { items: [] as number[] },
-    ...child && { invoke: { id: child, src: "child" } },
-    entry: firstItems.map((n) =>
-      sendTo(target, { type: "item", n, hops: 2, text })
-    ),
-    on: {
-      item: [{
-        guard: ({ event }) => event.hops > 0,
-        actions: sendTo(
-          target,
-          ({ event }) => ({
-            ...event,
-            hops: (event as AnyEventObject).hops - 1,
-            text,
+  return createMachine(
+    {
+      context: { items: [] as number[] },
+      ...child && { invoke: { id: child, src: "child" } },
+      entry: firstItems.map((n) =>
+        sendTo(target, { type: "item", n, hops: 2, text })
+      ),
+      on: {
+        item: [{
+          guard: ({ event }) => event.hops > 0,
+          actions: sendTo(
+            target,
+            ({ event }) => ({
+              ...event,
+              hops: (event as AnyEventObject).hops - 1,
+              text,
+            }),
+          ),
+        }, {
+          actions: assign({
+            items: ({ context, event }) => [...context.items, event.n],
           }),
-        ),
-      }, {
-        actions: assign({
-          items: ({ context, event }) => [...context.items, event.n],
-        }),
-      }],
+        }],
+      },
     },
-  }, { actors: child ? { child: version.fromDurable(child) } : {} });
+    { actors: child ? { child: version.fromDurable(child) } : {} },
+  );
 }
 
 async function checkArrival(

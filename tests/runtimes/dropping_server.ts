@@ -12,11 +12,11 @@ import { createMachine } from "xstate";
 const node = await startNode<any>({ topologies: {} });
 node.host("room", createMachine({}), { store: false });
 const view = () => ({ text: "x".repeat(400_000) });
-const api = serve(node, { room: { events: [], authorize: () => true, view } }, {
-  socket: true,
-  publicSocket: true,
-  limits: { unreadBytes: 2 ** 28 },
-});
+const api = serve(
+  node,
+  { room: { events: [], authorize: () => true, view } },
+  { socket: true, publicSocket: true, limits: { unreadBytes: 2 ** 28 } },
+);
 const { port } = (globalThis as any).Bun.serve({
   hostname: "127.0.0.1",
   port: 0,

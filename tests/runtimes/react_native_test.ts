@@ -23,13 +23,17 @@ Deno.test("an app calls, subscribes, edits, times out and aborts", async () => {
     warnings: false,
   });
   node.host("counter", counter, { store: false });
-  const api = serve(node, {
-    counter: {
-      events: ["add"],
-      authorize: () => true,
-      view: ({ context }) => context,
+  const api = serve(
+    node,
+    {
+      counter: {
+        events: ["add"],
+        authorize: () => true,
+        view: ({ context }) => context,
+      },
     },
-  }, { upgrade: Deno.upgradeWebSocket, identify: () => "ann" });
+    { upgrade: Deno.upgradeWebSocket, identify: () => "ann" },
+  );
   await using server = Deno.serve(
     { hostname: "127.0.0.1", port: 0, onListen() {} },
     // The guide's servers for Node and Bun compare the whole path.

@@ -53,10 +53,14 @@ Deno.test({
 
 Deno.test("on Deno, the connection of a silent socket ends, and makes room for another", async () => {
   await using node = await startNode({ topologies: {} });
-  const api = serve(node, {}, {
-    upgrade: (request) => Deno.upgradeWebSocket(request, { idleTimeout: 2 }),
-    limits: { greetingMs: 10, streams: 1 },
-  });
+  const api = serve(
+    node,
+    {},
+    {
+      upgrade: (request) => Deno.upgradeWebSocket(request, { idleTimeout: 2 }),
+      limits: { greetingMs: 10, streams: 1 },
+    },
+  );
   await using server = Deno.serve({
     hostname: "127.0.0.1",
     port: 0,

@@ -16,10 +16,14 @@ Deno.test("a socket needs identify, unless the program says that it is public", 
   serve(node, {}, { socket: true, publicSocket: true });
   serve(node, {}, { socket: true, identify: () => "ann" });
   // Middleware guards `upgrade`, but not `accept`.
-  const api: any = serve(node, {}, {
-    upgrade: () => assert.fail(),
-    onError: (error) => void errors.push(error),
-  });
+  const api: any = serve(
+    node,
+    {},
+    {
+      upgrade: () => assert.fail(),
+      onError: (error) => void errors.push(error),
+    },
+  );
   let isClosed = false;
   api.accept(
     { send: () => assert.fail(), close: () => isClosed = true },

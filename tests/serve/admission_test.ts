@@ -48,21 +48,27 @@ Deno.test("the late calls of a few users are no overload", async () => {
 Deno.test("in an overload, slow users take turns, newest call first and in its own context, and others don't wait", async () => {
   const { clock, admission, run, started } = await afterLate("abcd");
   run(["a1", "a2", "a3", "a4", "a5", "a6", "a7", "b1", "?1", "e1"], 100);
-  assert.deepEqual([started.splice(0), admission.waiting], [[
-    "a1",
-    "a2",
-    "a3",
-    "a4",
-    "e1",
-  ], 5]);
+  assert.deepEqual(
+    [started.splice(0), admission.waiting],
+    [[
+      "a1",
+      "a2",
+      "a3",
+      "a4",
+      "e1",
+    ], 5],
+  );
   await clock.advanceAsync(100);
-  assert.deepEqual([started, admission.waiting], [[
-    "a7",
-    "b1",
-    "?1",
-    "a6",
-    "a5",
-  ], 0]);
+  assert.deepEqual(
+    [started, admission.waiting],
+    [[
+      "a7",
+      "b1",
+      "?1",
+      "a6",
+      "a5",
+    ], 0],
+  );
 });
 
 Deno.test("calls expire unstarted, those that never return free their places, and an overload ends", async () => {
@@ -86,10 +92,13 @@ Deno.test("an overload lasts while calls queue up", async () => {
 });
 
 Deno.test("a slow authorize delays a socket's events by its own time, and they arrive in order", async () => {
-  await using world: any = await room({ socket: true, identify }, {
-    authorize: ({ event }: any) =>
-      !event || world.sleep(event.n % 3 * 50).then(() => event.n !== 7),
-  });
+  await using world: any = await room(
+    { socket: true, identify },
+    {
+      authorize: ({ event }: any) =>
+        !event || world.sleep(event.n % 3 * 50).then(() => event.n !== 7),
+    },
+  );
   const ann = await openSocket(world, "ann"), epoch = await epochOf(world);
   ann.say(1, "events", { ...target, lane: "first", events: [] });
   for (const n of numbers(200)) {
@@ -101,12 +110,15 @@ Deno.test("a slow authorize delays a socket's events by its own time, and they a
 });
 
 Deno.test("a slow authorize doesn't refuse an event for a state from before the same client's earlier ones", async () => {
-  await using world: any = await room({ batches: true }, {
-    async authorize({ event, snapshot }: any) {
-      const { moves } = (await snapshot()).context;
-      return !event || await world.sleep(20).then(() => moves === event.n);
+  await using world: any = await room(
+    { batches: true },
+    {
+      async authorize({ event, snapshot }: any) {
+        const { moves } = (await snapshot()).context;
+        return !event || await world.sleep(20).then(() => moves === event.n);
+      },
     },
-  });
+  );
   const page = world.page();
   await world.sim.settle(page.snapshot());
   await world.sim.settle(
@@ -116,12 +128,15 @@ Deno.test("a slow authorize doesn't refuse an event for a state from before the 
 });
 
 Deno.test("a slow authorize sees the earlier events of a batch in a durable actor", async () => {
-  await using world: any = await served({ batches: true }, {
-    async authorize({ snapshot }) {
-      await new Promise((go) => world.all.sim.clock.setTimeout(go, 20));
-      return (await snapshot())!.context.cents < 10;
+  await using world: any = await served(
+    { batches: true },
+    {
+      async authorize({ snapshot }) {
+        await new Promise((go) => world.all.sim.clock.setTimeout(go, 20));
+        return (await snapshot())!.context.cents < 10;
+      },
     },
-  });
+  );
   const account = world.client().actor("account", "1");
   await world.settle(account.snapshot());
   await world.settle(

@@ -42,10 +42,10 @@ Deno.test("viewers share a view and its patch only if theirs have the same parts
   const first = changeTo(seen, shown({ notes }), before);
   assert.equal(changeTo(seen, shown({ notes }), before), first);
   const late = changeTo(seen, shown({ notes }), shown({ notes: { a: 0 } }));
-  assert.deepEqual([late.view === first.view, late.patch], [
-    true,
-    '{"notes":{"a":1}}',
-  ]);
+  assert.deepEqual(
+    [late.view === first.view, late.patch],
+    [true, '{"notes":{"a":1}}'],
+  );
   for (
     const each of [
       shown({ notes, me: "ann" }),
@@ -70,17 +70,18 @@ Deno.test("a part with an instance stays unsealed, although the state before has
   const at = new URL("http://localhost"), before = { game: { at, round: 1 } };
   const after = { game: { at, round: 2 } };
   freeze(before);
-  assert.deepEqual([freeze(after, before), sealed.has(after.game)], [
-    false,
-    false,
-  ]);
+  assert.deepEqual(
+    [freeze(after, before), sealed.has(after.game)],
+    [false, false],
+  );
 });
 
 Deno.test("viewers with different views compare a part that they share only once", () => {
   let reads = 0;
-  const notes = new Proxy({ a: 1 }, {
-    ownKeys: (all) => (reads++, Reflect.ownKeys(all)),
-  });
+  const notes = new Proxy(
+    { a: 1 },
+    { ownKeys: (all) => (reads++, Reflect.ownKeys(all)) },
+  );
   const old = { a: 0 }, seen = new Observation({ status: "active" }, 1);
   freeze({ notes, old });
   const patchOf = (me: string, before: object) =>

@@ -116,13 +116,19 @@ scenario(
       own: careless(texts[0].value, seed + 10 * moves + Number(caller)),
     });
     let authorized: unknown;
-    await using world = await room({ identify }, {
-      view,
-      async authorize({ snapshot }: any) {
-        authorized = json(described((await snapshot()).context.texts[0].value));
-        return true;
+    await using world = await room(
+      { identify },
+      {
+        view,
+        async authorize({ snapshot }: any) {
+          authorized = json(
+            described((await snapshot()).context.texts[0].value),
+          );
+          return true;
+        },
       },
-    }, seed % 2 === 0);
+      seed % 2 === 0,
+    );
     const pages = USERS.map((user) => world.page({ headers: { user } }));
     for (const round of numbers(80)) {
       const fields = () => ({ value: valueOf(randomOf(seed + (round >> 1))) });

@@ -60,9 +60,10 @@ Deno.test("an event is repeated at once after a timeout, and otherwise after a p
 Deno.test("a batch without an answer is given up and repeated, and the error of its event names that cause", async () => {
   using server = await met();
   const failed = assert.rejects(
-    server.room.send({ type: "move" }, {
-      timeoutMs: CLIENT_SILENCE_MS + 1_000,
-    }),
+    server.room.send(
+      { type: "move" },
+      { timeoutMs: CLIENT_SILENCE_MS + 1_000 },
+    ),
     ({ cause }: any) => cause.code === "timeout",
   );
   const silent = await server.one();

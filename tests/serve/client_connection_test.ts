@@ -135,10 +135,12 @@ Deno.test("a tab that becomes hidden goes on waiting", async () => {
 
 Deno.test("Retry-After holds a retry for its seconds or until its date, but five minutes at most", async () => {
   for (
-    const [value, ms] of [["20", 20_000], ["date", 40_000], ["3600", 300_000], [
-      "soon",
-      200,
-    ]] as const
+    const [value, ms] of [
+      ["20", 20_000],
+      ["date", 40_000],
+      ["3600", 300_000],
+      ["soon", 200],
+    ] as const
   ) {
     using server = new PlayedServer(undefined, steady);
     const date = new Date(server.clock.wallMs() + ms).toUTCString();
@@ -210,10 +212,10 @@ Deno.test("uploads get a second for each 4 kB that is under way", async () => {
 
 Deno.test("a refused request is retried once, and only if its headers have changed meanwhile", async () => {
   for (
-    const [status, code] of [[401, "unauthenticated"], [
-      403,
-      "forbidden",
-    ]] as const
+    const [status, code] of [
+      [401, "unauthenticated"],
+      [403, "forbidden"],
+    ] as const
   ) {
     const headers = { authorization: "a" };
     using server = new PlayedServer(undefined, { headers: () => headers });
@@ -226,10 +228,10 @@ Deno.test("a refused request is retried once, and only if its headers have chang
     assert.deepEqual([await server.next(1_000), await sent], [[], code]);
     server.room.subscribe({});
     (await server.one()).refuse(status);
-    assert.deepEqual([await server.next(1_000), server.room.error.code], [
-      [],
-      code,
-    ]);
+    assert.deepEqual(
+      [await server.next(1_000), server.room.error.code],
+      [[], code],
+    );
   }
 });
 

@@ -154,9 +154,10 @@ for (const [how, mistake] of Object.entries(mistakes)) {
 
   Deno.test(`a function for headers that ${how} fails calls with its error, and the client recovers`, async () => {
     let headers = (): unknown => ({});
-    using server = new PlayedServer({ ...batches, socket: true }, {
-      headers: () => headers(),
-    });
+    using server = new PlayedServer(
+      { ...batches, socket: true },
+      { headers: () => headers() },
+    );
     await server.meet();
     headers = mistake("no token");
     server.room.subscribe({});

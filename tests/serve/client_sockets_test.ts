@@ -46,9 +46,10 @@ Deno.test("a call on the socket waits for its result through pings, and the serv
   const { socket } = server;
   const called = server.room.snapshot({ timeoutMs: 100 });
   const failed = assert.rejects(called, { code: "timeout" });
-  assert.deepEqual([await server.next(), operationsIn(socket)], [[], [
-    "snapshot",
-  ]]);
+  assert.deepEqual(
+    [await server.next(), operationsIn(socket)],
+    [[], ["snapshot"]],
+  );
   socket.say(7);
   await server.next(100);
   await failed;

@@ -134,10 +134,10 @@ Deno.test("each ask on a socket is answered against the view with which it was s
     1,
     answerOf(3, late.have),
   ]]);
-  assert.deepEqual([{ ...await first }, { ...await second }], [
-    boardOf(2),
-    boardOf(3),
-  ]);
+  assert.deepEqual(
+    [{ ...await first }, { ...await second }],
+    [boardOf(2), boardOf(3)],
+  );
 });
 
 Deno.test("the hashes of 200 large views fit into 30 kB", async () => {
@@ -222,10 +222,10 @@ Deno.test("a subscription that the server retries keeps its patch base", async (
     assert.deepEqual([await server.got(5_000), room.error.code], [[], code]);
     assert.equal(room.getSnapshot() === undefined, code === "forbidden");
     socket.say([1, { at: 0, version: ["first", 1], patch: { n: 1 } }]);
-    assert.deepEqual([{ ...room.getSnapshot() }, room.error], [
-      boardOf(1),
-      undefined,
-    ]);
+    assert.deepEqual(
+      [{ ...room.getSnapshot() }, room.error],
+      [boardOf(1), undefined],
+    );
   }
 });
 

@@ -119,10 +119,13 @@ for (const [name, options] of Object.entries(transports)) {
   });
 
   Deno.test(`${name}: the next user's view shows no edit of the user before`, async () => {
-    await using world: any = await room({ ...options, identify }, {
-      authorize: ({ event }: any) =>
-        event?.n !== "ann" || world.sleep(3_000).then(() => true),
-    });
+    await using world: any = await room(
+      { ...options, identify },
+      {
+        authorize: ({ event }: any) =>
+          event?.n !== "ann" || world.sleep(3_000).then(() => true),
+      },
+    );
     let user = "bob";
     const page = await pageOf(world, () => user), seen: unknown[] = [];
     const store: any = optimistic(page, (_, { n }: any): any => ({ by: n }));
@@ -139,9 +142,10 @@ for (const [name, options] of Object.entries(transports)) {
 
 Deno.test("new headers don't repeat a call that has failed after its event was processed", async () => {
   let token = 0;
-  await using world = await room({}, {
-    authorize: ({ event }: any) => Boolean(event) || assert.fail("expired"),
-  });
+  await using world = await room(
+    {},
+    { authorize: ({ event }: any) => Boolean(event) || assert.fail("expired") },
+  );
   const page = await pageOf(world, () => token++);
   await assert.rejects(world.sim.settle(page.ask({ type: "move", n: 1 })), {
     code: "internal",
@@ -152,12 +156,15 @@ Deno.test("new headers don't repeat a call that has failed after its event was p
 
 Deno.test("a token that expires within a batch fails no event of a durable actor", async () => {
   let token = "old";
-  await using world = await served({ batches: true, identify: () => "ann" }, {
-    authorize({ request, event }: any) {
-      if (event?.cents === 2) token = "new";
-      return request.headers.get("user") === token;
+  await using world = await served(
+    { batches: true, identify: () => "ann" },
+    {
+      authorize({ request, event }: any) {
+        if (event?.cents === 2) token = "new";
+        return request.headers.get("user") === token;
+      },
     },
-  });
+  );
   const actor = world.client(() => token).actor("account", "1");
   await world.settle(actor.snapshot());
   await world.settle(

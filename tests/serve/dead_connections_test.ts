@@ -31,12 +31,16 @@ for (const batches of [false, true]) {
   for (const answered of ["stream's", "other", "either"]) {
     Deno.test(`a dead event stream ends within 15 s if its answers reach the ${answered} replica (${batches ? "batches" : "presence"})`, async () => {
       const keys: string[] = [];
-      await using world = await room({ batches, limits: { streams: 1 } }, {
-        presence: batches
-          ? undefined
-          : ({ key }: any) => key === "1" ? "ann" : undefined,
-        authorize: ({ key }: any) => keys.push(key) > 0,
-      }, true);
+      await using world = await room(
+        { batches, limits: { streams: 1 } },
+        {
+          presence: batches
+            ? undefined
+            : ({ key }: any) => key === "1" ? "ann" : undefined,
+          authorize: ({ key }: any) => keys.push(key) > 0,
+        },
+        true,
+      );
       await world.addReplica();
       const cut = world.cutter();
       world.page().subscribe({});
@@ -46,17 +50,16 @@ for (const batches of [false, true]) {
       if (answered === "stream's") world.apis.reverse();
       await world.pass(21_000);
       assert.deepEqual([streamRequests(world), keys], [1, ["1"]]);
-      assert.deepEqual([await streamsIn(world), world.present], [
-        1,
-        batches ? [] : ["ann"],
-      ]);
+      assert.deepEqual(
+        [await streamsIn(world), world.present],
+        [1, batches ? [] : ["ann"]],
+      );
       cut();
       await world.pass(15_000);
-      assert.deepEqual([await streamsIn(world), world.present, world.errors], [
-        0,
-        [],
-        [],
-      ]);
+      assert.deepEqual(
+        [await streamsIn(world), world.present, world.errors],
+        [0, [], []],
+      );
     });
   }
 }
@@ -122,10 +125,10 @@ Deno.test("a page whose answers to keep-alives are refused keeps its stream, and
     path === "alive" ? new Response("", { status: 403 }) : await pass();
   world.page().subscribe({});
   await world.sim.advanceAsync(50_000);
-  assert.deepEqual([world.present, world.paths], [["ann"], [
-    "stream",
-    "alive",
-  ]]);
+  assert.deepEqual(
+    [world.present, world.paths],
+    [["ann"], ["stream", "alive"]],
+  );
 });
 
 Deno.test("a page stays present if its answers to keep-alives are refused only later", async () => {
@@ -154,9 +157,10 @@ Deno.test("a client that offers no answers stays present without them", async ()
 });
 
 Deno.test("another server keeps only a page present that may read the actor", async () => {
-  await using world = await room({}, {
-    authorize: ({ key }: any) => key === "1",
-  });
+  await using world = await room(
+    {},
+    { authorize: ({ key }: any) => key === "1" },
+  );
   for (const [key, present] of [["2", []], ["1", ["ann"]]]) {
     await world.post("alive", {
       stream: "other.stream",

@@ -62,8 +62,10 @@ export function serveDesk(
     staff,
     write: (text: string, length = 1) =>
       Promise.all(
-        Array.from({ length }, () =>
-          node.actor("ticket", "1").ask({ type: "write", text })),
+        Array.from(
+          { length },
+          () => node.actor("ticket", "1").ask({ type: "write", text }),
+        ),
       ),
     setStaff(isStaff: boolean): Promise<number> {
       if (isStaff) staff.add("ann");

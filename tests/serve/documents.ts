@@ -126,7 +126,8 @@ export async function documentSite(
   });
   const spawned = kind === "spawned";
   if (spawned) node.spawn("document", machine);
-  else {node.host(
+  else {
+    node.host(
       "document",
       machine,
       {
@@ -134,7 +135,8 @@ export async function documentSite(
         saved: { store: { everyMs: 1_000 } },
         durable: {},
       }[kind],
-    );}
+    );
+  }
   const view = {
     snapshot: ({ context }: any) => ({ context }),
     emitted: { edited: () => ({}) },

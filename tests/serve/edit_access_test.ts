@@ -15,13 +15,16 @@ const move = (target: any, n: number): Promise<string> =>
 
 for (const firstMs of [50, 150, 300]) {
   Deno.test(`a vote in a second request sees the first, which takes ${firstMs} ms to authorize`, async () => {
-    await using world: any = await room({ batches: true }, {
-      async authorize({ event, snapshot }: any) {
-        const { moves } = (await snapshot()).context;
-        if (event) await world.sleep(event.n === 0 ? firstMs : 100);
-        return moves === 0;
+    await using world: any = await room(
+      { batches: true },
+      {
+        async authorize({ event, snapshot }: any) {
+          const { moves } = (await snapshot()).context;
+          if (event) await world.sleep(event.n === 0 ? firstMs : 100);
+          return moves === 0;
+        },
       },
-    });
+    );
     const page = world.page();
     await world.sim.settle(page.snapshot());
     const first = move(page, 0);
@@ -34,9 +37,11 @@ for (const firstMs of [50, 150, 300]) {
 }
 
 Deno.test("an event whose authorize reads the actor doesn't wait for the reply to an earlier ask", async () => {
-  await using world = await room({ batches: true }, {
-    authorize: async ({ snapshot }: any) => Boolean(await snapshot()),
-  }, true);
+  await using world = await room(
+    { batches: true },
+    { authorize: async ({ snapshot }: any) => Boolean(await snapshot()) },
+    true,
+  );
   const page = world.page();
   await world.sim.settle(page.snapshot());
   const reply = page.ask({ type: "search" }, { timeoutMs: 2_000 });
@@ -47,14 +52,17 @@ Deno.test("an event whose authorize reads the actor doesn't wait for the reply t
 
 Deno.test("a backlog over HTTP runs an authorize that reads about once for each event", async () => {
   let runs = 0;
-  await using world: any = await room({ batches: true }, {
-    async authorize({ snapshot }: any) {
-      runs++;
-      await snapshot();
-      await world.sleep(10);
-      return true;
+  await using world: any = await room(
+    { batches: true },
+    {
+      async authorize({ snapshot }: any) {
+        runs++;
+        await snapshot();
+        await world.sleep(10);
+        return true;
+      },
     },
-  });
+  );
   const page = world.page();
   await world.sim.settle(page.snapshot());
   await world.sim.settle(Promise.all(numbers(600).map((n) => move(page, n))));
@@ -64,9 +72,12 @@ Deno.test("a backlog over HTTP runs an authorize that reads about once for each 
 
 for (const batches of [false, true]) {
   Deno.test(`edits for which authorize always throws fail together after 30 s, and others go on; batches: ${batches}`, async () => {
-    await using world = await room({ batches }, {
-      authorize: ({ event }: any) => !(event?.n < 20) || assert.fail("a bug"),
-    });
+    await using world = await room(
+      { batches },
+      {
+        authorize: ({ event }: any) => !(event?.n < 20) || assert.fail("a bug"),
+      },
+    );
     const store = edited(world.page());
     store.subscribe({});
     await world.pass(100);
@@ -107,9 +118,10 @@ for (const batches of [false, true]) {
 
   Deno.test(`edits from before the first response belong to its user, also without a view; batches: ${batches}`, async () => {
     let user = "ann";
-    await using world = await room({ batches, identify: () => user }, {
-      authorize: ({ event }: any) => Boolean(event),
-    });
+    await using world = await room(
+      { batches, identify: () => user },
+      { authorize: ({ event }: any) => Boolean(event) },
+    );
     world.network = (path, pass) =>
       path === "stream" || user === "bob"
         ? pass()
@@ -123,8 +135,11 @@ for (const batches of [false, true]) {
       await world.sim.settle(outcomes),
       Array(500).fill("closed"),
     );
-    assert.deepEqual([await world.sim.settle(plain), world.taken], ["ok", [
-      500,
-    ]]);
+    assert.deepEqual(
+      [await world.sim.settle(plain), world.taken],
+      ["ok", [
+        500,
+      ]],
+    );
   });
 }

@@ -52,10 +52,10 @@ Deno.test("an error of the store reaches the owner and not view.error, from any 
 });
 
 Deno.test("an event that the server itself can't send doesn't reach view.error", async () => {
-  await using world = await served({}, {
-    view,
-    authorize: () => ({ add: { by: fail } }),
-  });
+  await using world = await served(
+    {},
+    { view, authorize: () => ({ add: { by: fail } }) },
+  );
   await assert.rejects(
     world.settle(world.client().actor("account", "1").ask(deposit)),
     refused,
@@ -100,18 +100,24 @@ Deno.test("the owner learns why an actor is parked", async () => {
 Deno.test("if view.error throws, the owner gets both errors", async () => {
   await using world = await served({}, { view: { ...view, error: fail } });
   const { status } = await world.post("ask", { event: { type: "fail" } });
-  assert.deepEqual([status, world.errors.map(String)], [500, [
-    `RangeError: ${secret}`,
-    `Error: ${secret}`,
-  ]]);
+  assert.deepEqual(
+    [status, world.errors.map(String)],
+    [500, [
+      `RangeError: ${secret}`,
+      `Error: ${secret}`,
+    ]],
+  );
 });
 
 Deno.test("onError learns the operation and the actor, and which origin was refused", async () => {
   const log: string[] = [];
-  await using world = await served({
-    onError: (error, during) =>
-      log.push(`${during?.operation} ${during?.actor} ${error}`),
-  }, { authorize: fail });
+  await using world = await served(
+    {
+      onError: (error, during) =>
+        log.push(`${during?.operation} ${during?.actor} ${error}`),
+    },
+    { authorize: fail },
+  );
   await world.post("ask", { event: deposit });
   await world.post("send", {}, { origin: "https://other.example" }, "OPTIONS");
   assert.equal(log.length, 2);
@@ -123,11 +129,14 @@ Deno.test("without onError, or if it throws, the node's log names the operation,
   for (
     const onError of [undefined, () => Promise.reject(new Error("no log"))]
   ) {
-    await using world = await served({ onError }, {
-      view: function brokenView(): never {
-        throw new Error("no view\n    at forged", { cause: "no disk" });
+    await using world = await served(
+      { onError },
+      {
+        view: function brokenView(): never {
+          throw new Error("no view\n    at forged", { cause: "no disk" });
+        },
       },
-    });
+    );
     follow(world.client().actor("account", "1"));
     await world.pass(100);
     const lines: string[] = [];
@@ -308,9 +317,10 @@ Deno.test("refused origins don't crowd other errors out of the log", async () =>
 });
 
 Deno.test("a view with a reserved name still serves its other fields", async () => {
-  await using world = await served({}, {
-    view: (): object => ({ total: 1, status: "paid" }),
-  });
+  await using world = await served(
+    {},
+    { view: (): object => ({ total: 1, status: "paid" }) },
+  );
   const actor = world.client().actor("account", "1");
   const shown = await world.settle(actor.snapshot());
   assert.deepEqual({ ...shown }, { ...shown, total: 1, status: "active" });

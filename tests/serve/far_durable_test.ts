@@ -26,9 +26,11 @@ async function farAccount(options: object) {
   const server = await start("10.0.0.1"), host = await start("10.0.0.2");
   host.host("account", account);
   await sim.advanceAsync(4_000);
-  const api = accounts(server, { clock, ...options }, {
-    authorize: () => true,
-  });
+  const api = accounts(
+    server,
+    { clock, ...options },
+    { authorize: () => true },
+  );
   const client = connect<any>("http://localhost/api", {
     clock,
     headers: { user: "ann" },

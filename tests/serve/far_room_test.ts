@@ -45,10 +45,10 @@ Deno.test("between nodes, a send brings no state, an ask takes one round trip, a
     sim.settle(page.send(event)).then(() => world.pass(100))
   );
   assert.deepEqual(withState(answers), [false, false]);
-  assert.deepEqual([
-    page.getSnapshot().moves,
-    page.getSnapshot().texts === texts,
-  ], [3, true]);
+  assert.deepEqual(
+    [page.getSnapshot().moves, page.getSnapshot().texts === texts],
+    [3, true],
+  );
 });
 
 for (const isFar of [false, true]) {

@@ -31,10 +31,14 @@ async function openPage() {
     return true;
   };
   const spec = { events: [], view: { snapshot: () => ({ ...ann }) } };
-  const api = serve(node, {
-    report: { ...spec, authorize },
-    inbox: { ...spec, authorize: () => true },
-  }, { identify: () => "ann", clock, onError() {} });
+  const api = serve(
+    node,
+    {
+      report: { ...spec, authorize },
+      inbox: { ...spec, authorize: () => true },
+    },
+    { identify: () => "ann", clock, onError() {} },
+  );
   const client = connect("http://localhost/api", {
     clock,
     random,

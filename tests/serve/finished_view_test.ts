@@ -12,10 +12,13 @@ const stores: Record<string, (actor: any) => any> = {
 for (const [name, storeOf] of Object.entries(stores)) {
   Deno.test(`${name}: a component's view of a finished actor follows a change of user`, async () => {
     let user = "ann", shown: string | undefined;
-    await using world: any = await served({}, {
-      authorize: ({ request }: any) => request.headers.get("user") === "ann",
-      view: () => ({}),
-    });
+    await using world: any = await served(
+      {},
+      {
+        authorize: ({ request }: any) => request.headers.get("user") === "ann",
+        view: () => ({}),
+      },
+    );
     const client = world.client(() => user),
       actor = client.actor("account", "1");
     // This is how Vue subscribes.

@@ -40,10 +40,10 @@ for (const options of [{}, { batches: true }]) {
         const outcome = await world.settle(call);
         if (next === "ann") assert.equal(outcome, "ok");
         else {
-          assert.deepEqual([outcome.code, outcome.isUncertain], [
-            "closed",
-            true,
-          ]);
+          assert.deepEqual(
+            [outcome.code, outcome.isUncertain],
+            ["closed", true],
+          );
           const again = outcomeOf(
             actor[operation](deposit, { id: outcome.id }),
           );

@@ -53,16 +53,23 @@ async function served() {
       assert.notEqual(text, world.throwsAt);
       return text.startsWith("#") ? undefined : text;
     };
-    const api = serve(node, {
-      chat: {
-        events: ["say"],
-        async authorize({ snapshot }): Promise<boolean> {
-          await world.authorizing(snapshot);
-          return world.isAllowed;
+    const api = serve(
+      node,
+      {
+        chat: {
+          events: ["say"],
+          async authorize({ snapshot }): Promise<boolean> {
+            await world.authorizing(snapshot);
+            return world.isAllowed;
+          },
+          view: {
+            snapshot: () => ({}),
+            logs: { answer: view, messages: view },
+          },
         },
-        view: { snapshot: () => ({}), logs: { answer: view, messages: view } },
       },
-    }, { clock, onError: (error): void => void world.errors.push(error) });
+      { clock, onError: (error): void => void world.errors.push(error) },
+    );
     return { node, api, own: node.actor("chat", "7") };
   };
   let replica = await start();
@@ -205,12 +212,13 @@ Deno.test("without untilEnd, a page's loop yields each entry once", async () => 
 });
 
 for (
-  const restored of [["a"], ["a", "x", "c"], ["a", "x", "y", "z"], [], [
-    "a",
-    "b",
-    "c",
-    "d",
-  ]]
+  const restored of [
+    ["a"],
+    ["a", "x", "c"],
+    ["a", "x", "y", "z"],
+    [],
+    ["a", "b", "c", "d"],
+  ]
 ) {
   Deno.test(`after a restore, a page that had a,b,c shows [${restored}]`, async () => {
     await using world = await served();
@@ -269,10 +277,10 @@ Deno.test("an open subscription drops the entries that the store has lost", asyn
   world.store.readLogs = (queries) => other.readLogs(queries);
   await world.note("wakes the follower");
   await world.pass(1_000);
-  assert.deepEqual(log.getSnapshot(), [{ n: 1, value: "a" }, {
-    n: 2,
-    value: "x",
-  }]);
+  assert.deepEqual(log.getSnapshot(), [
+    { n: 1, value: "a" },
+    { n: 2, value: "x" },
+  ]);
 });
 
 Deno.test("a page's loop starts its answer again if the store has other entries", async () => {

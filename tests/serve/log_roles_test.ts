@@ -138,11 +138,10 @@ Deno.test("the example's transcript scrolls back past hidden entries, keeps its 
   );
   const shows = async (rows: number, hasEarlier: boolean): Promise<void> => {
     await world.pass();
-    assert.deepEqual([shown.entries.length, shown.hasEarlier, shown.error], [
-      rows,
-      hasEarlier,
-      undefined,
-    ]);
+    assert.deepEqual(
+      [shown.entries.length, shown.hasEarlier, shown.error],
+      [rows, hasEarlier, undefined],
+    );
   };
   await shows(40, true);
   for (let round = 1; round <= 10; round++) {

@@ -162,10 +162,10 @@ Deno.test("a page follows the last entries of a log through its view, and a relo
   await world.pass();
   assert.deepEqual(seen, ["", "a", "ab", "bc"]);
   assert.deepEqual([whole.at(-1), reloaded], ["abc", ["bc"]]);
-  assert.deepEqual(log.getSnapshot(), [{ n: 2, value: "b" }, {
-    n: 4,
-    value: "c",
-  }]);
+  assert.deepEqual(log.getSnapshot(), [
+    { n: 2, value: "b" },
+    { n: 4, value: "c" },
+  ]);
   assert.doesNotMatch(world.received, /private/);
   assert.throws(() => tab.log("messages", { last: 0.5 }), /last 0.5 entries/);
   await world.settle(world.own.delete());
@@ -286,10 +286,10 @@ Deno.test("an entry doesn't reach the reader whom its own step has locked out", 
   await world.say("a");
   await world.ask({ type: "give", text: "bob" });
   await world.pass();
-  assert.deepEqual([seen.slice(-3), log.getSnapshot()], [
-    ["a", "", "forbidden"],
-    [],
-  ]);
+  assert.deepEqual(
+    [seen.slice(-3), log.getSnapshot()],
+    [["a", "", "forbidden"], []],
+  );
   assert.doesNotMatch(world.received, /for bob/);
 });
 
@@ -324,9 +324,10 @@ Deno.test("a quiet log is authorized again each minute, in the context of its re
   await world.say("a");
   isAllowed = false;
   await world.pass(70_000);
-  assert.deepEqual([seen, [...contexts]], [["", "a", "", "forbidden"], [
-    "ann",
-  ]]);
+  assert.deepEqual(
+    [seen, [...contexts]],
+    [["", "a", "", "forbidden"], ["ann"]],
+  );
 });
 
 Deno.test("no entry leaves while authorize runs again", async () => {

@@ -33,11 +33,10 @@ Deno.test("an actor that has subscribers can be edited at once, and shows no pre
   const shown = edited(actor), seen = follow(shown);
   assert.equal(edited(actor), shown);
   const sent = shown.send(move), predicted = shown.getSnapshot();
-  assert.deepEqual([seen, predicted.unconfirmed, actor.getSnapshot().moves], [
-    [0, 1],
-    1,
-    0,
-  ]);
+  assert.deepEqual(
+    [seen, predicted.unconfirmed, actor.getSnapshot().moves],
+    [[0, 1], 1, 0],
+  );
   assert.equal(predicted.texts, actor.getSnapshot().texts);
   assert(predicted.can(move));
   await world.sim.settle(sent);
@@ -89,9 +88,10 @@ Deno.test("edits, predictions and prerendered snapshots have the types of their 
 
 for (const mayRead of [true, false]) {
   Deno.test(`an edit without a subscriber leaves no stream open; may read: ${mayRead}`, async () => {
-    await using world = await room({}, {
-      authorize: ({ operation }: any) => mayRead || operation === "send",
-    });
+    await using world = await room(
+      {},
+      { authorize: ({ operation }: any) => mayRead || operation === "send" },
+    );
     const shown = edited(world.page());
     await world.sim.settle(shown.send(move));
     await world.pass(5_000);
@@ -170,11 +170,10 @@ for (const ending of ["network", "reconnect", "close"]) {
     );
     await world.pass(20_000);
     const view = shown.getSnapshot(), count = ending === "network" ? 2 : 0;
-    assert.deepEqual([view.moves, view.unconfirmed, world.taken.length], [
-      count,
-      0,
-      count,
-    ]);
+    assert.deepEqual(
+      [view.moves, view.unconfirmed, world.taken.length],
+      [count, 0, count],
+    );
   });
 }
 
@@ -213,10 +212,11 @@ Deno.test("a room that has forgotten clients takes the retry of a later edit, bu
   await world.sim.settle(
     Promise.all(
       numbers(LANES_MAX + 1).map((n) =>
-        world.own.answer({ type: "cancel" }, { id: `${n}` }, {
-          shows: 0,
-          step: [`lane ${n}`, null, 1, 0, 1, 0, 0],
-        })
+        world.own.answer(
+          { type: "cancel" },
+          { id: `${n}` },
+          { shows: 0, step: [`lane ${n}`, null, 1, 0, 1, 0, 0] },
+        )
       ),
     ),
   );
@@ -225,10 +225,13 @@ Deno.test("a room that has forgotten clients takes the retry of a later edit, bu
   await world.pass(10_000);
   world.network = network;
   await world.sim.settle(sent);
-  assert.deepEqual([await world.sim.settle(forgotten), world.taken], [true, [
-    1,
-    2,
-  ]]);
+  assert.deepEqual(
+    [await world.sim.settle(forgotten), world.taken],
+    [true, [
+      1,
+      2,
+    ]],
+  );
 });
 
 Deno.test("a client that closes before the view with its edit has arrived keeps its snapshot", async () => {
@@ -294,11 +297,10 @@ for (
     await world.pass(1_000);
     const refused = start();
     await world.pass(100);
-    assert.deepEqual([early, late, refused], [[7, 0, undefined], [
-      7,
-      0,
-      undefined,
-    ], [7, undefined]]);
+    assert.deepEqual(
+      [early, late, refused],
+      [[7, 0, undefined], [7, 0, undefined], [7, undefined]],
+    );
   });
 }
 
@@ -319,11 +321,10 @@ Deno.test("a prediction that changes its view is reported, and leaves no trace o
   await assert.rejects(world.sim.settle(shown.send({ type: "add" })), {
     code: "forbidden",
   });
-  assert.deepEqual([
-    shown.getSnapshot().texts,
-    actor.getSnapshot().texts,
-    reports,
-  ], [[], [], ["TypeError"]]);
+  assert.deepEqual(
+    [shown.getSnapshot().texts, actor.getSnapshot().texts, reports],
+    [[], [], ["TypeError"]],
+  );
 });
 
 for (const batches of [false, true]) {
@@ -378,8 +379,8 @@ Deno.test("an edit from an observer of the connection leaves no stream open", as
   );
   await world.sim.settle(shown.send(move));
   await world.pass(5_000);
-  assert.deepEqual([world.taken.length, connection.getSnapshot().status], [
-    2,
-    "idle",
-  ]);
+  assert.deepEqual(
+    [world.taken.length, connection.getSnapshot().status],
+    [2, "idle"],
+  );
 });

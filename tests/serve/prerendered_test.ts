@@ -38,10 +38,10 @@ for (const [name, sourceOf] of Object.entries(sources)) {
     const source = sourceOf(world.page());
     const pages = numbers(3).map((n) => mount(source, n));
     await world.pass(100);
-    assert.deepEqual([pages, source.getSnapshot()], [
-      [[0], [1], [2]],
-      undefined,
-    ]);
+    assert.deepEqual(
+      [pages, source.getSnapshot()],
+      [[[0], [1], [2]], undefined],
+    );
   });
 
   Deno.test(`a component of ${name} that mounts offline shows the latest view, and none after a logout`, async () => {

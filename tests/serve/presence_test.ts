@@ -183,17 +183,22 @@ Deno.test("a move changes nothing for a page, even if the actor takes no message
       },
     },
   });
-  await using world = await observedCluster(1, 3, {
-    room: {
-      events: ["say"],
-      authorize: () => true,
-      view: {
-        snapshot: ({ context }: any) => context,
-        emitted: { said: ({ n }: any) => ({ n }) },
+  await using world = await observedCluster(
+    1,
+    3,
+    {
+      room: {
+        events: ["say"],
+        authorize: () => true,
+        view: {
+          snapshot: ({ context }: any) => context,
+          emitted: { said: ({ n }: any) => ({ n }) },
+        },
+        presence: ({ caller }: any) => caller,
       },
-      presence: ({ caller }: any) => caller,
     },
-  }, { drain_ms: 20_000 });
+    { drain_ms: 20_000 },
+  );
   const { servers: [first, second, web], pass, sim } = world;
   const host = ({ node }: any) => node.host("room", machine, { store: false });
   host(first);

@@ -31,9 +31,19 @@ const limits = {
 function messagesOf(random: Random, epoch: string) {
   const pick = <Value>(...all: Value[]) => all[random(all.length)]!;
   const junk = () =>
-    pick<unknown>(null, -1, 0.5, 2 ** 53, "", "x".repeat(300), [], [[]], {}, {
-      $: 1,
-    }, true);
+    pick<unknown>(
+      null,
+      -1,
+      0.5,
+      2 ** 53,
+      "",
+      "x".repeat(300),
+      [],
+      [[]],
+      {},
+      { $: 1 },
+      true,
+    );
   const mostly = (value: unknown) => random(60) === 0 ? junk() : value;
   const some = (make: () => unknown) =>
     numbers(pick(0, 1, 1, 1, 3, 12)).map(make);
@@ -174,9 +184,11 @@ scenario(
           void post(world, "bob", ...request()).then(({ body }) =>
             bodies.push(body!)
           );
-        } else {for (const message of onSocket()) {
+        } else {
+          for (const message of onSocket()) {
             socket.write(JSON.stringify(message));
-          }}
+          }
+        }
         if (random(3) > 0) await world.pass(random(40));
         if (random(10) > 0) continue;
         const startMs = clock.nowMs();

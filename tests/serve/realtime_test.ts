@@ -88,10 +88,13 @@ for (const batches of [false, true]) {
 
 Deno.test("without the option, authorize runs once for each event, and sees those before it", async () => {
   const seen: number[] = [];
-  await using world = await room({}, {
-    authorize: async ({ snapshot }: any) =>
-      seen.push((await snapshot()).context.moves) > 0,
-  });
+  await using world = await room(
+    {},
+    {
+      authorize: async ({ snapshot }: any) =>
+        seen.push((await snapshot()).context.moves) > 0,
+    },
+  );
   await world.sim.settle(moves(world.page(), 4));
   assert.deepEqual(seen, numbers(4));
   assert.equal((await world.post("events", {})).status, 404);
@@ -151,10 +154,13 @@ Deno.test("a batch that is too large or malformed is refused as a whole", async 
   await using world = await room({ batches: true, limits: { batchEvents: 2 } });
   const entry = (n: number) => [n, 0, 0, 0, { type: "move", n }];
   for (
-    const [events, status] of [[[1, 2, 3].map(entry), 413], [[
-      entry(1),
-      entry(0),
-    ], 400]] as const
+    const [events, status] of [
+      [[1, 2, 3].map(entry), 413],
+      [[
+        entry(1),
+        entry(0),
+      ], 400],
+    ] as const
   ) {
     const response = await world.post("events", {
       type: "room",
@@ -190,9 +196,10 @@ Deno.test("the response to a batch ends at unreadBytes, and the client repeats t
 });
 
 Deno.test("a view that throws for a newcomer doesn't keep the page from becoming present", async () => {
-  await using world = await room({}, {
-    view: () => ({ length: world.present[0]!.length }),
-  }) as any;
+  await using world = await room(
+    {},
+    { view: () => ({ length: world.present[0]!.length }) },
+  ) as any;
   const page = world.page();
   page.subscribe({});
   await world.pass(3_000);
@@ -219,10 +226,10 @@ for (const socket of [false, true]) {
         page.send({ type: "move", n, ...more }).catch(({ code }: any) => code)
       ),
     ));
-    assert.deepEqual([codes, world.taken], [
-      [undefined, "invalid", undefined, "invalid", undefined],
-      [0, 2, 4],
-    ]);
+    assert.deepEqual(
+      [codes, world.taken],
+      [[undefined, "invalid", undefined, "invalid", undefined], [0, 2, 4]],
+    );
   });
 
   Deno.test(`long ids don't make a batch too large (socket: ${socket})`, async () => {

@@ -17,12 +17,16 @@ async function cluster() {
     lookups.push(id);
     return world.sleep(100).then(() => role && { id: Number(id), role });
   }
-  const world: any = await room({ socket: true, identify }, {
-    view: ({ context: { texts } }: any, { caller: { role } }: any) => ({
-      role,
-      texts,
-    }),
-  }, true);
+  const world: any = await room(
+    { socket: true, identify },
+    {
+      view: ({ context: { texts } }: any, { caller: { role } }: any) => ({
+        role,
+        texts,
+      }),
+    },
+    true,
+  );
   await world.addReplica();
   /** Only the async context has the user of such a socket. */
   async function subscribe(user: string, server: number) {
@@ -55,21 +59,23 @@ Deno.test("one call shows a new role, and ends access, on all connections of tha
   world.lookups.length = 0;
   world.roles.set("7", "guest");
   assert.equal(await world.call({ id: 7 }), 3);
-  assert.deepEqual([have("guest"), page.getSnapshot().role], [[
-    true,
-    true,
-    false,
-  ], "guest"]);
+  assert.deepEqual(
+    [have("guest"), page.getSnapshot().role],
+    [[
+      true,
+      true,
+      false,
+    ], "guest"],
+  );
   assert.deepEqual(world.lookups, ["7", "7", "7"]);
   world.roles.delete("7");
   await world.call("7");
   world.own.send({ type: "add", text: "secret" });
   await world.pass(1_000);
-  assert.deepEqual([have("secret"), page.getSnapshot(), page.error.code], [
-    [false, false, true],
-    undefined,
-    "unauthenticated",
-  ]);
+  assert.deepEqual(
+    [have("secret"), page.getSnapshot(), page.error.code],
+    [[false, false, true], undefined, "unauthenticated"],
+  );
 });
 
 Deno.test("a logout also reaches a connection whose identify has just read the old state", async () => {
@@ -81,9 +87,12 @@ Deno.test("a logout also reaches a connection whose identify has just read the o
   world.roles.delete("7");
   await world.call(7);
   await world.pass(100);
-  assert.deepEqual([old.isClosed, fresh.isClosed, fresh.got], [true, true, [
-    "rookery",
-  ]]);
+  assert.deepEqual(
+    [old.isClosed, fresh.isClosed, fresh.got],
+    [true, true, [
+      "rookery",
+    ]],
+  );
 });
 
 Deno.test("reauthorize rejects for a server that doesn't confirm, but not for one that closes", async () => {

@@ -51,9 +51,10 @@ Deno.test("reauthorizing a quiet actor sends a view that has changed, and nothin
 
 Deno.test("a socket counts from its arrival until it has really closed, and requests work meanwhile", async () => {
   for (
-    const [limits, hello] of [[{ streams: 2 }], [{ streamsPerCaller: 2 }, {
-      revision: 4,
-    }]]
+    const [limits, hello] of [
+      [{ streams: 2 }],
+      [{ streamsPerCaller: 2 }, { revision: 4 }],
+    ]
   ) {
     await using world = await roomWith(limits);
     const lingering = { hello, echoes: false, addEventListener() {} };
@@ -89,9 +90,12 @@ Deno.test("nothing follows a message that the runtime has dropped", async () => 
       world.own.send({ type: "add", text });
       await world.pass(200);
     }
-    assert.deepEqual([bob.isClosed, bob.text().match(/first|last/g)], [true, [
-      "first",
-    ]]);
+    assert.deepEqual(
+      [bob.isClosed, bob.text().match(/first|last/g)],
+      [true, [
+        "first",
+      ]],
+    );
   }
 });
 
@@ -172,15 +176,18 @@ Deno.test("timers run during a burst of slow calls, which keep their order", asy
         world.clock.setTimeout(fire, ms),
       clearTimeout: (timer: unknown) => world.clock.clearTimeout(timer),
     };
-    await using world: any = await room({ socket: true, identify, clock }, {
-      view: () => (workMs += 5, {}),
-    });
+    await using world: any = await room(
+      { socket: true, identify, clock },
+      { view: () => (workMs += 5, {}) },
+    );
     const bob = await openSocket(world, "bob"),
       batch = asks(200, await epochOf(world));
     if (kind === "batch") bob.say(1, "events", batch);
-    else {for (const [id, , , , event] of batch.events) {
+    else {
+      for (const [id, , , , event] of batch.events) {
         bob.say(id, "ask", { ...target, event });
-      }}
+      }
+    }
     const taken = await world.sim.settle(
       world.sleep(0).then(() => world.taken.length),
     );
@@ -197,11 +204,14 @@ Deno.test("the answers to a batch of slow events don't pile up with their states
       world.clock.setTimeout(fire, ms),
     clearTimeout: (timer: unknown) => world.clock.clearTimeout(timer),
   };
-  await using world: any = await room({ socket: true, identify, clock }, {
-    view: (
-      { context: { moves } }: any,
-    ) => (behind = Math.max(behind, world.taken.length - moves), {}),
-  });
+  await using world: any = await room(
+    { socket: true, identify, clock },
+    {
+      view: (
+        { context: { moves } }: any,
+      ) => (behind = Math.max(behind, world.taken.length - moves), {}),
+    },
+  );
   (await openSocket(world, "bob")).say(
     1,
     "events",
@@ -214,10 +224,10 @@ Deno.test("the answers to a batch of slow events don't pile up with their states
 Deno.test("one user's burst makes no other user wait", async () => {
   const slices = new TimeSlices(new VirtualClock());
   const turns = numbers(100).map(() => slices.turn("bob"));
-  assert.deepEqual([turns.filter(Boolean).length, slices.turn("ann")], [
-    84,
-    undefined,
-  ]);
+  assert.deepEqual(
+    [turns.filter(Boolean).length, slices.turn("ann")],
+    [84, undefined],
+  );
   await Promise.all(turns);
 });
 
@@ -271,10 +281,10 @@ for (const [name, changes] of Object.entries(mistakes)) {
 }
 
 Deno.test("the process survives a snapshot that fails after authorize has abandoned it", async () => {
-  await using world = await roomWith({}, {
-    spawned: true,
-    authorize: ({ snapshot }: any) => (snapshot(), false),
-  });
+  await using world = await roomWith(
+    {},
+    { spawned: true, authorize: ({ snapshot }: any) => (snapshot(), false) },
+  );
   const response = await world.sim.settle(
     post(world, "bob", "snapshot", { type: "room" }),
   );
@@ -283,13 +293,16 @@ Deno.test("the process survives a snapshot that fails after authorize has abando
 });
 
 Deno.test("the process survives async views of errors and emitted events", async () => {
-  await using world = await served({}, {
-    view: {
-      snapshot: () => ({}),
-      error: failing as any,
-      emitted: { deposited: failing },
+  await using world = await served(
+    {},
+    {
+      view: {
+        snapshot: () => ({}),
+        error: failing as any,
+        emitted: { deposited: failing },
+      },
     },
-  });
+  );
   const account = world.client().actor("account", "1");
   account.on("deposited", () => {});
   await world.settle(account.send(deposit));

@@ -205,9 +205,11 @@ Deno.test("behind a parser, a body that is encoded twice, isn't UTF-8 or has a r
       "Hono with a logger that reads the body",
     ]
   ) {
-    await using site = await started(servers[name]!, {}, {
-      authorize: () => true,
-    });
+    await using site = await started(
+      servers[name]!,
+      {},
+      { authorize: () => true },
+    );
     const statuses: number[] = [];
     for (
       const body of [

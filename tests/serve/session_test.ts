@@ -66,11 +66,7 @@ Deno.test("a socket that drains answers its calls, starts no other, and says goo
     isReply: true,
     reply: "cancelled",
   }]);
-  assert.deepEqual([ann.got, ann.isClosed, world.taken], [
-    ["bye"],
-    true,
-    [],
-  ]);
+  assert.deepEqual([ann.got, ann.isClosed, world.taken], [["bye"], true, []]);
 });
 
 Deno.test("a socket that drains waits for the events of a batch too", async () => {
@@ -95,12 +91,10 @@ Deno.test("a call that outlasts the drain fails before the farewell, so that its
   world.apis[0].close();
   await world.pass(5_000);
   const [[id, { problem }], bye] = ann.got.slice(-2);
-  assert.deepEqual([id, problem.code, problem.isPostponed, bye], [
-    1,
-    "unavailable",
-    undefined,
-    "bye",
-  ]);
+  assert.deepEqual(
+    [id, problem.code, problem.isPostponed, bye],
+    [1, "unavailable", undefined, "bye"],
+  );
 });
 
 Deno.test("a closed handler still takes calls, and closes their connections", async () => {
@@ -114,10 +108,10 @@ Deno.test("a closed handler still takes calls, and closes their connections", as
   };
   assert.deepEqual(await head("snapshot"), [200, null]);
   world.apis[0].close();
-  assert.deepEqual([await head("snapshot"), await head("stream")], [[
-    200,
-    "close",
-  ], [503, "close"]]);
+  assert.deepEqual(
+    [await head("snapshot"), await head("stream")],
+    [[200, "close"], [503, "close"]],
+  );
 });
 
 /** A token is a user and a role. Only editors may send, and `authorize` throws for an expired token. */
@@ -155,11 +149,10 @@ Deno.test("one refresh covers all calls that old headers would have failed", asy
       world.socket.say(n + 1, "send", call("move", n));
     }
     await world.pass(10);
-    assert.deepEqual([world.taken.length, world.refreshes(), world.errors], [
-      30,
-      1,
-      [],
-    ]);
+    assert.deepEqual(
+      [world.taken.length, world.refreshes(), world.errors],
+      [30, 1, []],
+    );
   }
 });
 
@@ -169,10 +162,10 @@ Deno.test("refusals under unchanged headers cause one refresh a second, and none
     world.socket.say(n + 1, "send", call("move", n));
     await world.pass(99);
   }
-  assert.deepEqual([
-    world.refreshes(),
-    world.socket.text().match(/forbidden/g)!.length,
-  ], [3, 21]);
+  assert.deepEqual(
+    [world.refreshes(), world.socket.text().match(/forbidden/g)!.length],
+    [3, 21],
+  );
   world.headers.token = "ann editor";
   world.socket.say(99, "send", call("move", 99));
   await world.pass(1_000);
@@ -181,18 +174,18 @@ Deno.test("refusals under unchanged headers cause one refresh a second, and none
 
 Deno.test("without headers, refusals don't wait, and run identify once a second", async () => {
   let lookups = 0;
-  await using world = await room({
-    socket: true,
-    identify: () => (lookups++, "ann"),
-  }, { authorize: () => false });
+  await using world = await room(
+    { socket: true, identify: () => (lookups++, "ann") },
+    { authorize: () => false },
+  );
   const ann = await openSocket(world, "ann");
   for (const n of numbers(15)) {
     ann.say(n + 1, "send", call("move"));
     await world.pass(100);
-    assert.deepEqual([last(ann)[0], last(ann)[1].problem.code], [
-      n + 1,
-      "forbidden",
-    ]);
+    assert.deepEqual(
+      [last(ann)[0], last(ann)[1].problem.code],
+      [n + 1, "forbidden"],
+    );
   }
   assert.equal(lookups, 3);
 });

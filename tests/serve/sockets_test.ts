@@ -34,10 +34,10 @@ function opened(world: any, headers: Record<string, string> = {}) {
 
 Deno.test("a socket needs the option, and an allowed origin", async () => {
   await using plain = await room({ batches: true });
-  assert.deepEqual([
-    opened(plain).got,
-    /socket: true/.test(String(plain.errors)),
-  ], [[], true]);
+  assert.deepEqual(
+    [opened(plain).got, /socket: true/.test(String(plain.errors))],
+    [[], true],
+  );
   await using world = await room({
     socket: true,
     origins: ["https://friend.example"],
@@ -131,9 +131,12 @@ Deno.test("updates don't queue up for a page that doesn't read, and unread answe
 
 // The rate allows a burst of one second and a wait of five.
 for (
-  const [limits, taken] of [[{ eventsPerSecond: 2 }, 12], [{
-    unansweredEvents: 2,
-  }, 16]] as const
+  const [limits, taken] of [
+    [{ eventsPerSecond: 2 }, 12],
+    [{
+      unansweredEvents: 2,
+    }, 16],
+  ] as const
 ) {
   Deno.test(`a page that ignores ${Object.keys(limits)} gets refusals`, async () => {
     await using world = await room({ socket: true, limits });

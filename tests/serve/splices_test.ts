@@ -41,11 +41,12 @@ scenario("a patch of a string is right, and cuts no surrogate pair", (seed) => {
   const random = randomOf(seed);
   // These pairs share their first half, or their second.
   const pairs = ["\u{1f600}", "\u{1f601}", "\u{1fa00}"];
-  const alphabets = [pairs, [...pairs, ...'a"\n\\é'], [..."aaaab"], [
-    "\ud83d",
-    "\ude00",
-    "a",
-  ]];
+  const alphabets = [
+    pairs,
+    [...pairs, ...'a"\n\\é'],
+    [..."aaaab"],
+    ["\ud83d", "\ude00", "a"],
+  ];
   for (let n = 0; n < 1_000; n++) {
     const alphabet = alphabets[n % 4]!,
       letter = () => alphabet[random(alphabet.length)]!;

@@ -39,10 +39,10 @@ const tell = (
 ) => (world.own.send(event), world.pass(ms));
 
 Deno.test("a change is a short update, and makes one for a step without a change needless", async () => {
-  await using world = await room({}, {
-    presence: undefined,
-    view: ({ context: { moves } }: any) => ({ moves }),
-  });
+  await using world = await room(
+    {},
+    { presence: undefined, view: ({ context: { moves } }: any) => ({ moves }) },
+  );
   const { updates } = await follow(world);
   await tell(world, { type: "add", text: "not in the view" });
   await tell(world, { type: "move" }, 1_000);
@@ -50,9 +50,10 @@ Deno.test("a change is a short update, and makes one for a step without a change
 });
 
 Deno.test("a view that stays small gets patches, however much they add up to", async () => {
-  await using world = await room({}, {
-    view: ({ context }: any) => ({ last: context.texts.at(-1) }),
-  });
+  await using world = await room(
+    {},
+    { view: ({ context }: any) => ({ last: context.texts.at(-1) }) },
+  );
   const { updates } = await follow(world);
   for (const letter of "abcde") {
     await tell(world, { type: "add", text: letter.repeat(300_000) });
@@ -66,11 +67,14 @@ Deno.test("a view that stays small gets patches, however much they add up to", a
 });
 
 Deno.test("an actor that changes faster than authorize runs is still shown", async () => {
-  await using world: any = await room({}, {
-    presence: undefined,
-    authorize: ({ snapshot }: any) =>
-      snapshot().then(() => world.sleep(100)).then(() => true),
-  });
+  await using world: any = await room(
+    {},
+    {
+      presence: undefined,
+      authorize: ({ snapshot }: any) =>
+        snapshot().then(() => world.sleep(100)).then(() => true),
+    },
+  );
   const { updates } = await follow(world);
   for (const _ of numbers(20)) await tell(world, { type: "move" }, 50);
   assert.ok(updates.length >= 8, `${updates.length}`);
@@ -87,10 +91,13 @@ Deno.test("a page that promises answers and gives none leaves, although it is au
 
 Deno.test("a page that leaves while it is authorized again doesn't become present", async () => {
   let isMember = false;
-  await using world: any = await room({ limits: { reauthorizeMs: 1_000 } }, {
-    authorize: () => world.sleep(100).then(() => true),
-    presence: () => isMember ? "ann" : undefined,
-  });
+  await using world: any = await room(
+    { limits: { reauthorizeMs: 1_000 } },
+    {
+      authorize: () => world.sleep(100).then(() => true),
+      presence: () => isMember ? "ann" : undefined,
+    },
+  );
   const page = await follow(world);
   await world.pass(1_050);
   isMember = true;
@@ -100,10 +107,13 @@ Deno.test("a page that leaves while it is authorized again doesn't become presen
 });
 
 Deno.test("an error of authorize isn't reported once the page has left", async () => {
-  await using world: any = await room({}, {
-    authorize: () => world.sleep(100).then(() => assert.fail("too late")),
-    view: { snapshot: () => ({}), logs: { chat: (text: string) => text } },
-  });
+  await using world: any = await room(
+    {},
+    {
+      authorize: () => world.sleep(100).then(() => assert.fail("too late")),
+      view: { snapshot: () => ({}), logs: { chat: (text: string) => text } },
+    },
+  );
   const subscriptions = [target, { ...target, log: { name: "chat" } }];
   await (await follow(world, { subscriptions })).leave();
   await world.pass(200);
@@ -148,7 +158,10 @@ Deno.test("a silent page is present again as soon as its server hears it, which 
   const stream = updates.find((each) => typeof each === "string");
   const answer = await world.post("alive", { stream, subscriptions: [] });
   await world.pass(10);
-  assert.deepEqual([await answer.json(), world.present], [{ isHere: true }, [
-    "ann",
-  ]]);
+  assert.deepEqual(
+    [await answer.json(), world.present],
+    [{ isHere: true }, [
+      "ann",
+    ]],
+  );
 });

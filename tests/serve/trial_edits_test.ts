@@ -44,9 +44,11 @@ const [from, to = from] = Deno.env.get("TRIAL_SEEDS")?.split("-").map(Number) ??
   [];
 const count = isFullRun ? 24 : 8;
 if (!from) scenario(name, run, { known: [173, 255], count });
-else {for (let seed = from; seed <= to!; seed++) {
+else {
+  for (let seed = from; seed <= to!; seed++) {
     Deno.test(`${name}: seed ${seed}`, () => run(seed));
-  }}
+  }
+}
 
 async function run(seed: number): Promise<void> {
   const trial = trialOf(seed);

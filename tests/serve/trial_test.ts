@@ -65,9 +65,13 @@ async function storm({ trial, cluster, network, pages }: World): Promise<void> {
       trial.check(false, `The trial has failed: ${error}`)
     ).finally(() => isChanging = false);
   };
-  const oddities = [{ type: "echo" }, { type: "echo" }, { type: "ignored" }, {
-    forbidden: true,
-  }, { fickle: true }];
+  const oddities = [
+    { type: "echo" },
+    { type: "echo" },
+    { type: "ignored" },
+    { forbidden: true },
+    { fickle: true },
+  ];
   for (let step = 0; step < 130; step++) {
     const page = pages.any(), kind = random(100);
     if (kind < 80) {
@@ -130,9 +134,9 @@ async function play({ trial, cluster, network, pages }: World): Promise<void> {
       isOver && (event.forbidden ? error?.code === "forbidden" : !error),
       `A call on a calm network ended with ${error}`,
     );
-    const lateMs = (ran.findLast((one) =>
-      one.user === player.user && one.n === n
-    )?.atMs ?? 0) - sentAtMs.get(n)!;
+    const lateMs =
+      (ran.findLast((one) => one.user === player.user && one.n === n)?.atMs ??
+        0) - sentAtMs.get(n)!;
     check(
       lateMs <= 7 * LATENCY_MS,
       `An event arrived ${Math.round(lateMs)} ms late on a calm network`,

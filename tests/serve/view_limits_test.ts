@@ -22,10 +22,10 @@ async function subscribed(
   limits: object = {},
   changes: object = {},
 ) {
-  const world = await room({ socket: true, identify, limits }, {
-    presence: undefined,
-    ...changes,
-  });
+  const world = await room(
+    { socket: true, identify, limits },
+    { presence: undefined, ...changes },
+  );
   const ann = await openSocket(world, "ann");
   ann.got.length = 0;
   ann.say(1, "stream", { revision: 4, subscriptions: [target] });
@@ -64,9 +64,10 @@ Deno.test("a view gets one warning from half of viewBytes, fails beyond it, and 
 
 Deno.test("subscriptions come and go without touching the others, up to their limit", async () => {
   const keys: string[] = [];
-  await using world = await subscribed({ subscriptions: 2 }, {
-    authorize: ({ key }: any) => keys.push(key) > 0,
-  });
+  await using world = await subscribed(
+    { subscriptions: 2 },
+    { authorize: ({ key }: any) => keys.push(key) > 0 },
+  );
   const { ann, updates } = world;
   await updates();
   ann.say(1, [1, other], [2, other]);
@@ -83,12 +84,15 @@ Deno.test("subscriptions come and go without touching the others, up to their li
 
 Deno.test("a subscription that fails retries with backoff, says so once, and goes on from the view that the client has", async () => {
   let fails = false;
-  await using world = await subscribed({}, {
-    view: ({ context: { texts } }: any) => ({
-      ...texts,
-      last: fails ? Promise.resolve() : undefined,
-    }),
-  });
+  await using world = await subscribed(
+    {},
+    {
+      view: ({ context: { texts } }: any) => ({
+        ...texts,
+        last: fails ? Promise.resolve() : undefined,
+      }),
+    },
+  );
   await world.add("x".repeat(1_000));
   fails = true;
   assert.deepEqual(
@@ -142,9 +146,10 @@ Deno.test("a long view waits for a slow client, and lets short updates pass", as
 
 Deno.test("the views that wait for a slow client have a limit, and all arrive in the end", async () => {
   let views = 0;
-  await using world = await subscribed({ unreadBytes: 500_000 }, {
-    view: ({ context }: any) => (views++, context),
-  });
+  await using world = await subscribed(
+    { unreadBytes: 500_000 },
+    { view: ({ context }: any) => (views++, context) },
+  );
   const { ann } = world;
   await world.add("x".repeat(200_000));
   ann.echoes = false, views = 0;
@@ -184,10 +189,10 @@ Deno.test("a subscription and an ask refer to the chunks that the client has", a
   ann.say(3, "events", { ...target, lane: "first", have, events: [entry(1)] });
   ann.say(3, {}, entry(2));
   const [[, first], [, second]] = await updates();
-  assert.deepEqual([viewIn(first.chunks), second.snapshot], [{
-    ...snapshot,
-    moves: 1,
-  }, { ...snapshot, moves: 2 }]);
+  assert.deepEqual(
+    [viewIn(first.chunks), second.snapshot],
+    [{ ...snapshot, moves: 1 }, { ...snapshot, moves: 2 }],
+  );
   ann.say(1, [1, { ...target, have }]);
   assert.deepEqual(
     viewIn((await updates()).slice(0, -1).map(({ chunk }) => chunk)),

@@ -86,20 +86,24 @@ for (const isFar of [false, true]) {
   }
 
   Deno.test(`what authorize changes in a snapshot doesn't reach later calls (far: ${isFar})`, async () => {
-    await using world = await room({}, {
-      async authorize({ operation, snapshot }: any) {
-        if (operation === "read") return true;
-        const state = await snapshot(), [own] = state.context.texts;
-        assert.deepEqual(own, table());
-        own.at.setTime(1);
-        own.hands.get("ann")!.pop();
-        for (const seat of own.seats) seat.n++;
-        for (const bytes of own.bytes) bytes.fill(2);
-        own.purse.coins.pop();
-        assert.equal(state.context.texts[0], own);
-        return state.can({ type: "move" }) && !state.hasTag("closed");
+    await using world = await room(
+      {},
+      {
+        async authorize({ operation, snapshot }: any) {
+          if (operation === "read") return true;
+          const state = await snapshot(), [own] = state.context.texts;
+          assert.deepEqual(own, table());
+          own.at.setTime(1);
+          own.hands.get("ann")!.pop();
+          for (const seat of own.seats) seat.n++;
+          for (const bytes of own.bytes) bytes.fill(2);
+          own.purse.coins.pop();
+          assert.equal(state.context.texts[0], own);
+          return state.can({ type: "move" }) && !state.hasTag("closed");
+        },
       },
-    }, isFar);
+      isFar,
+    );
     await world.sim.settle(world.own.ask({ type: "add", text: table() }));
     const page = world.page();
     page.subscribe({});

@@ -199,11 +199,11 @@ Deno.test("a node that stops during its search doesn't warn later", async () => 
 });
 
 for (
-  const [cookies, hosts, count] of [[false, true, 2], [false, false, 0], [
-    true,
-    true,
-    0,
-  ]] as const
+  const [cookies, hosts, count] of [
+    [false, true, 2],
+    [false, false, 0],
+    [true, true, 0],
+  ] as const
 ) {
   Deno.test(`nodes ${cookies ? "with" : "without"} a cookie that see each other and host ${hosts ? "keys" : "nothing"} warn ${count} times`, async () => {
     await using all = new Nodes();
@@ -225,10 +225,16 @@ for (
 }
 
 Deno.test("/readyz gives the cause, without names or addresses", async () => {
-  await using world = await RestWorld.start(users, undefined, undefined, {}, {
-    name: first,
-    distribution: { cookie: "biscuit", connect: [() => [gone]] },
-  });
+  await using world = await RestWorld.start(
+    users,
+    undefined,
+    undefined,
+    {},
+    {
+      name: first,
+      distribution: { cookie: "biscuit", connect: [() => [gone]] },
+    },
+  );
   world.node.host("room", room, { store: false });
   await world.sim.advanceAsync(20_000);
   const { status, json } = await world.ask("GET", "/readyz");
@@ -243,21 +249,24 @@ Deno.test("/readyz gives the cause, without names or addresses", async () => {
 /** Serves the API of Kubernetes, which always gives this answer. Returns the times of the requests, in ms. */
 function serveApi(all: Nodes, head: string, body = ""): number[] {
   const times: number[] = [];
-  all.sim.host("10.0.0.98").tcp.listen({ address: "10.0.0.98", port: 80 }, {
-    listening() {},
-    failed: ({ message }) => assert.fail(message),
-    accepted: (socket) => ({
-      received(): void {
-        times.push(all.sim.clock.nowMs());
-        socket.write(
-          new TextEncoder().encode(`HTTP/1.0 ${head}\r\n\r\n${body}`),
-        );
-        socket.close();
-      },
-      drained() {},
-      closed() {},
-    }),
-  });
+  all.sim.host("10.0.0.98").tcp.listen(
+    { address: "10.0.0.98", port: 80 },
+    {
+      listening() {},
+      failed: ({ message }) => assert.fail(message),
+      accepted: (socket) => ({
+        received(): void {
+          times.push(all.sim.clock.nowMs());
+          socket.write(
+            new TextEncoder().encode(`HTTP/1.0 ${head}\r\n\r\n${body}`),
+          );
+          socket.close();
+        },
+        drained() {},
+        closed() {},
+      }),
+    },
+  );
   return times;
 }
 

@@ -55,14 +55,17 @@ function sendRequest(
   let answer = new Uint8Array(0);
   let isClosed = false;
   const target = from === host ? "127.0.0.1" : host;
-  const socket = sim.host(from).tcp.connect({ host: target, port: 4_369 }, {
-    opened() {},
-    received(bytes) {
-      answer = Uint8Array.of(...answer, ...bytes);
+  const socket = sim.host(from).tcp.connect(
+    { host: target, port: 4_369 },
+    {
+      opened() {},
+      received(bytes) {
+        answer = Uint8Array.of(...answer, ...bytes);
+      },
+      drained() {},
+      closed: () => isClosed = true,
     },
-    drained() {},
-    closed: () => isClosed = true,
-  });
+  );
   socket.write(
     request instanceof Uint8Array ? request : encodeEpmdRequest(request),
   );
@@ -152,17 +155,20 @@ function takeOver(sim: Simulation) {
   const { tcp, clock } = sim.host(host);
   const listen = () => {
     if (isOver) return;
-    listener = tcp.listen({ address: "0.0.0.0", port: 4_369 }, {
-      listening() {},
-      accepted() {
-        connections++;
-        return { received() {}, drained() {}, closed() {} };
+    listener = tcp.listen(
+      { address: "0.0.0.0", port: 4_369 },
+      {
+        listening() {},
+        accepted() {
+          connections++;
+          return { received() {}, drained() {}, closed() {} };
+        },
+        failed() {
+          listener?.close();
+          clock.setTimeout(listen, 100);
+        },
       },
-      failed() {
-        listener?.close();
-        clock.setTimeout(listen, 100);
-      },
-    });
+    );
   };
   let listener: { close(): void } | undefined;
   listen();
@@ -196,12 +202,15 @@ scenario(
     }
     const idle = Array.from({ length: 100 }, () => {
       let isClosed = false;
-      sim.host("10.0.0.8").tcp.connect({ host, port: 4_369 }, {
-        opened() {},
-        received() {},
-        drained() {},
-        closed: () => isClosed = true,
-      });
+      sim.host("10.0.0.8").tcp.connect(
+        { host, port: 4_369 },
+        {
+          opened() {},
+          received() {},
+          drained() {},
+          closed: () => isClosed = true,
+        },
+      );
       return () => isClosed;
     });
     sim.advance(1_000);

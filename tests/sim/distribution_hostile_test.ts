@@ -217,29 +217,35 @@ scenario(
       onReceived: (socket: TcpSocket, bytes: Uint8Array) => void,
     ): Disposable {
       const listening = { listening() {}, failed() {} };
-      const epmd = world.tcp.listen({ address: "0.0.0.0", port: 4_369 }, {
-        ...listening,
-        accepted(socket) {
-          socket.write(encodeEpmdAnswer({
-            type: "port",
-            port: 5_000,
-            hidden: false,
-            highest: 6,
-            lowest: 5,
-            name: "mirror",
-          }));
-          socket.close();
-          return { received() {}, drained() {}, closed() {} };
+      const epmd = world.tcp.listen(
+        { address: "0.0.0.0", port: 4_369 },
+        {
+          ...listening,
+          accepted(socket) {
+            socket.write(encodeEpmdAnswer({
+              type: "port",
+              port: 5_000,
+              hidden: false,
+              highest: 6,
+              lowest: 5,
+              name: "mirror",
+            }));
+            socket.close();
+            return { received() {}, drained() {}, closed() {} };
+          },
         },
-      });
-      const node = world.tcp.listen({ address: "0.0.0.0", port: 5_000 }, {
-        ...listening,
-        accepted: (socket) => ({
-          received: (bytes) => onReceived(socket, bytes),
-          drained() {},
-          closed() {},
-        }),
-      });
+      );
+      const node = world.tcp.listen(
+        { address: "0.0.0.0", port: 5_000 },
+        {
+          ...listening,
+          accepted: (socket) => ({
+            received: (bytes) => onReceived(socket, bytes),
+            drained() {},
+            closed() {},
+          }),
+        },
+      );
       return {
         [Symbol.dispose]() {
           epmd.close();
@@ -260,13 +266,16 @@ function flood(
   },
 ): void {
   const group = { address: "233.252.1.32", port: 45_892 };
-  const socket = host(address).udp.open({
-    address: "0.0.0.0",
-    port: 0,
-    shared: false,
-    broadcast: false,
-    receiveBytesMax: 1_500,
-  }, { bound() {}, datagram() {}, failed() {} });
+  const socket = host(address).udp.open(
+    {
+      address: "0.0.0.0",
+      port: 0,
+      shared: false,
+      broadcast: false,
+      receiveBytesMax: 1_500,
+    },
+    { bound() {}, datagram() {}, failed() {} },
+  );
   for (let i = 0; i < 300 * seconds; i++) {
     const packet = encodeHeartbeat(`x${i}@${hosts[i % hosts.length]}`);
     clock.setTimeout(() => socket.send(packet, group), i * 1_000 / 300);

@@ -67,13 +67,16 @@ scenario(
 /** Sends `packets` from a separate host, spread over half a minute. */
 function flood({ host, clock, random }: Simulation): void {
   const group = { address: "233.252.1.32", port: 45_892 };
-  const socket = host("10.66.6.6").udp.open({
-    address: "0.0.0.0",
-    port: 0,
-    shared: false,
-    broadcast: false,
-    receiveBytesMax: 1_500,
-  }, { bound() {}, datagram() {}, failed() {} });
+  const socket = host("10.66.6.6").udp.open(
+    {
+      address: "0.0.0.0",
+      port: 0,
+      shared: false,
+      broadcast: false,
+      receiveBytesMax: 1_500,
+    },
+    { bound() {}, datagram() {}, failed() {} },
+  );
   for (const packet of packets) {
     const delayMs = random.next() * 30_000;
     clock.setTimeout(() => socket.send(packet, group), delayMs);

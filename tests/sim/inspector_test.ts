@@ -22,11 +22,17 @@ class Pair implements AsyncDisposable {
   ): Promise<Pair> {
     const sim = simulation({ seed: 11 });
     const node = (name: string, address: string, more: NodeSettings) =>
-      RestWorld.start(users, sim, address, {}, {
-        ...configuredOnly({ net_ticktime: 20 }),
-        ...more,
-        name: `${name}@${address}`,
-      });
+      RestWorld.start(
+        users,
+        sim,
+        address,
+        {},
+        {
+          ...configuredOnly({ net_ticktime: 20 }),
+          ...more,
+          name: `${name}@${address}`,
+        },
+      );
     const a = await node("a", "10.0.0.1", ofA);
     const b = await node("b", "10.0.0.2", ofB);
     const pair = new Pair(sim, a, b);

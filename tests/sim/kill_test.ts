@@ -55,10 +55,10 @@ for (const address of [A, B]) {
     await victim.node.stop();
     assert.deepEqual(victim.did, before);
     await sim.settle(next.node.stop());
-    assert.deepEqual([sim.clock.timersWaiting, sim.network.openSockets()], [
-      0,
-      [],
-    ]);
+    assert.deepEqual(
+      [sim.clock.timersWaiting, sim.network.openSockets()],
+      [0, []],
+    );
   });
 }
 

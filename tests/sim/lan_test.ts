@@ -164,10 +164,10 @@ Deno.test("a goodbye makes a peer silent at once, and ends no connection", async
 
 Deno.test("clones warn of their name once", async () => {
   const { a, b } = await pair(() => ({ name: "shop@localhost" }));
-  assert.deepEqual([...a.warnings(), ...b.warnings()], [
-    "duplicate_name",
-    "duplicate_name",
-  ]);
+  assert.deepEqual(
+    [...a.warnings(), ...b.warnings()],
+    ["duplicate_name", "duplicate_name"],
+  );
 });
 
 Deno.test("a lone node warns of nothing, but its wait names the setting", async () => {

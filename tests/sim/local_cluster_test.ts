@@ -35,10 +35,11 @@ Deno.test("a plain node sends as many heartbeats as libcluster, even if other no
 });
 
 for (
-  const [role, hasRoute] of [["announce", false], ["listen", true], [
-    "listen",
-    false,
-  ]] as const
+  const [role, hasRoute] of [
+    ["announce", false],
+    ["listen", true],
+    ["listen", false],
+  ] as const
 ) {
   Deno.test(`a second terminal that can ${role} finds the first at once, ${hasRoute ? "with" : "without"} a network`, async () => {
     const { sim, start } = computer();

@@ -80,12 +80,10 @@ Deno.test("a multicast datagram reaches members on all hosts once, after the lin
   sim.advance(4.9);
   assert.deepEqual(b.received, []);
   sim.advance(0.1);
-  assert.deepEqual([a.received, b.received, c.received, bystander.received], [
-    [`${A} hello`],
-    [`${A} hello`],
-    [`${A} hello`],
-    [],
-  ]);
+  assert.deepEqual(
+    [a.received, b.received, c.received, bystander.received],
+    [[`${A} hello`], [`${A} hello`], [`${A} hello`], []],
+  );
 });
 
 Deno.test("a TTL of 1 stays on the segment, a higher one leaves it, a broadcast never does", () => {
@@ -150,9 +148,10 @@ Deno.test("one direction of a link can be worse than the others", () => {
   sim.network.setLink(A, B, null);
   sendText(a, "again", B);
   sim.advance(10);
-  assert.deepEqual([a.received, b.received], [[`${B} received`], [
-    `${A} again`,
-  ]]);
+  assert.deepEqual(
+    [a.received, b.received],
+    [[`${B} received`], [`${A} again`]],
+  );
 });
 
 scenario(
@@ -287,9 +286,10 @@ Deno.test("a broken socket reports that, receives and sends nothing, and holds i
   sendText(a, "hello", B);
   sendText(b, "hello", A);
   sim.advance(10);
-  assert.deepEqual([a.received, b.received, b.failed], [[], [], [
-    "receive unknown",
-  ]]);
+  assert.deepEqual(
+    [a.received, b.received, b.failed],
+    [[], [], ["receive unknown"]],
+  );
   assert.deepEqual(join(sim, B).failed, ["bind address_in_use"]);
   b.socket.close();
   assert.deepEqual(join(sim, B).failed, []);
@@ -349,17 +349,20 @@ Deno.test("undelivered datagrams are counted by reason", () => {
   sendText(a, "hello", "10.0.0.99");
   sim.advance(10);
   const { sent, delivered, dropped } = sim.network.counters;
-  assert.deepEqual({ sent, delivered, dropped }, {
-    sent: 2,
-    delivered: 0,
-    dropped: {
-      loss: 0,
-      partition: 0,
-      no_host: 1,
-      no_listener: 1,
-      interface_down: 0,
+  assert.deepEqual(
+    { sent, delivered, dropped },
+    {
+      sent: 2,
+      delivered: 0,
+      dropped: {
+        loss: 0,
+        partition: 0,
+        no_host: 1,
+        no_listener: 1,
+        interface_down: 0,
+      },
     },
-  });
+  );
 });
 
 Deno.test("open sockets are listed", () => {

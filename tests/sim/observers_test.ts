@@ -246,9 +246,12 @@ scenario(
   "observers of a key keep their contract through moves, splits, heals and deaths",
   async (seed) => {
     const { latest, machine } = rooms();
-    await using world = await observedCluster(seed, 3, { room: exposed }, {
-      prepare: (node) => node.host("room", machine, { store: false }),
-    });
+    await using world = await observedCluster(
+      seed,
+      3,
+      { room: exposed },
+      { prepare: (node) => node.host("room", machine, { store: false }) },
+    );
     const { servers, below, pick, pass } = world;
     const pages = [world.page(), world.page()], faults: string[] = [];
     const observers: Observer[] = [];

@@ -38,9 +38,11 @@ function revealed(value: unknown): unknown {
 }
 
 Deno.test("what settings() returns can be put back, also as JSON", async () => {
-  await using formed = await cluster(1, { seed: 1 }, {
-    topologies: { gossip: { secret: "real" } },
-  });
+  await using formed = await cluster(
+    1,
+    { seed: 1 },
+    { topologies: { gossip: { secret: "real" } } },
+  );
   const { sim, members: [{ node }] } = formed;
   await sim.settle(node.overlays.add("office", overlayWith("real")));
   await sim.settle(

@@ -21,11 +21,15 @@ function assertPure(machines: readonly string[]): void {
 }
 
 Deno.test("the machines of discovery, the distribution and supervision have pure transitions", async () => {
-  await using formed = await cluster(3, { seed: 1 }, {
-    ...connecting({ connect: ["n2@10.0.0.2", "gone@10.0.0.9"] }),
-    http: { port: 8_080 },
-    inspector: true,
-  });
+  await using formed = await cluster(
+    3,
+    { seed: 1 },
+    {
+      ...connecting({ connect: ["n2@10.0.0.2", "gone@10.0.0.9"] }),
+      http: { port: 8_080 },
+      inspector: true,
+    },
+  );
   const { sim, members: [a, b] } = formed;
   sim.advance(10_000);
   const viewers = `rookery_inspector@${b.name}`;
@@ -36,9 +40,10 @@ Deno.test("the machines of discovery, the distribution and supervision have pure
     }
     sim.advance(100);
   }
-  const nameless = runNode({ topologies: { gossip: {} } }, {
-    world: sim.host("10.0.0.4"),
-  });
+  const nameless = runNode(
+    { topologies: { gossip: {} } },
+    { world: sim.host("10.0.0.4") },
+  );
   await (await settled(sim, nameless)).stop();
   sim.network.partition([[a.address]]);
   sim.advance(200_000);

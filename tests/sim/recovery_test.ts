@@ -140,11 +140,13 @@ scenario(
       for (let fault = 0; fault < 10; fault++) {
         const index = below(3), paths = busy.paths(index);
         if (below(6) === 0) await busy.cut(index, 1 + below(12));
-        else {busy.disturb(
+        else {
+          busy.disturb(
             index,
             paths[below(paths.length)]!,
             below(2) ? "crash" : "restart",
-          );}
+          );
+        }
         // More than three crashes in five seconds may end a node.
         await busy.work(fault % 3 === 0 ? 6 : below(2));
       }

@@ -38,25 +38,28 @@ function handlers(to: Side) {
 
 function dial(sim: Simulation, from: string, to: string): Side {
   const client = side();
-  client.socket = sim.host(from).tcp.connect({ host: to, port: PORT }, {
-    ...handlers(client),
-    opened: () => void client.events.push("opened"),
-  });
+  client.socket = sim.host(from).tcp.connect(
+    { host: to, port: PORT },
+    { ...handlers(client), opened: () => void client.events.push("opened") },
+  );
   return client;
 }
 
 /** A listener on B, and all its connections. */
 function serve(sim: Simulation): { listener: { close(): void }; all: Side[] } {
   const all: Side[] = [];
-  const listener = sim.host(B).tcp.listen({ address: "0.0.0.0", port: PORT }, {
-    listening() {},
-    failed: ({ message }) => assert.fail(message),
-    accepted(socket) {
-      const server = { ...side(), socket };
-      all.push(server);
-      return handlers(server);
+  const listener = sim.host(B).tcp.listen(
+    { address: "0.0.0.0", port: PORT },
+    {
+      listening() {},
+      failed: ({ message }) => assert.fail(message),
+      accepted(socket) {
+        const server = { ...side(), socket };
+        all.push(server);
+        return handlers(server);
+      },
     },
-  });
+  );
   sim.advance(0);
   return { listener, all };
 }
@@ -290,12 +293,10 @@ Deno.test("TLS is refused, and tests can make listening fail", () => {
   const accepting = { listening() {}, failed, accepted: () => undefined };
   const where = { address: A, port: 0 };
   tcp.listen({ ...where, tls: { verify: "peer" } }, accepting);
-  tcp.connect({ host: B, port: 1, tls: { verify: "none" } }, {
-    opened() {},
-    received() {},
-    drained() {},
-    closed: failed,
-  });
+  tcp.connect(
+    { host: B, port: 1, tls: { verify: "none" } },
+    { opened() {}, received() {}, drained() {}, closed: failed },
+  );
   sim.network.host(A).refuseBinds("permission_denied");
   tcp.listen(where, accepting);
   sim.advance(0);

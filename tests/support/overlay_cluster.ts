@@ -266,13 +266,16 @@ export async function assertInvariants(cluster: OverlayCluster): Promise<void> {
 
 /** Opens a UDP socket on any host. By default, the host has no node. */
 export function rawSocket(sim: Simulation, address = "10.66.6.6") {
-  return sim.host(address).udp.open({
-    address: "0.0.0.0",
-    port: 0,
-    shared: false,
-    broadcast: false,
-    receiveBytesMax: 1_500,
-  }, { bound() {}, datagram() {}, failed() {} });
+  return sim.host(address).udp.open(
+    {
+      address: "0.0.0.0",
+      port: 0,
+      shared: false,
+      broadcast: false,
+      receiveBytesMax: 1_500,
+    },
+    { bound() {}, datagram() {}, failed() {} },
+  );
 }
 
 function assertOnce(counts: ReadonlyMap<string, number>, who: string): void {

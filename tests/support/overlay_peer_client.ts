@@ -133,10 +133,10 @@ export async function runPeerClient(
   sendDigest();
   Deno.addSignalListener("SIGUSR2", () => {
     const text = `${name} ${++published}`;
-    send(rest.publishes!, [{ id: 1, value: text }, {
-      id: 2,
-      value: published,
-    }]);
+    send(rest.publishes!, [
+      { id: 1, value: text },
+      { id: 2, value: published },
+    ]);
     print("published", { text });
   });
   print("ready");

@@ -89,16 +89,19 @@ function textOf(
   { status, value, context }: AnyMachineSnapshot,
   actions: readonly Action[],
 ): string {
-  return inspect({
-    status,
-    value,
-    context: Object.fromEntries(
-      Object.entries(context).filter(([key, part]) =>
-        context !== before.context && part !== before.context[key]
-      ).map(([key, part]) => [key, plain(part)]),
-    ),
-    actions: actions.map(({ type, params }) => [type, plain(params)]),
-  }, { depth: 12, breakLength: 120 });
+  return inspect(
+    {
+      status,
+      value,
+      context: Object.fromEntries(
+        Object.entries(context).filter(([key, part]) =>
+          context !== before.context && part !== before.context[key]
+        ).map(([key, part]) => [key, plain(part)]),
+      ),
+      actions: actions.map(({ type, params }) => [type, plain(params)]),
+    },
+    { depth: 12, breakLength: 120 },
+  );
 }
 
 const ids = new WeakMap<object, number>();

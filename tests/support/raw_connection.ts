@@ -25,16 +25,19 @@ export class RawConnection {
       prefixBytes: 2,
       bytesMax: HANDSHAKE_BYTES_MAX,
     });
-    this.#socket = world.tcp.connect({ host, port }, {
-      opened: () => this.#isOpen = true,
-      received: (bytes) => {
-        reader.push(bytes);
-        let frame;
-        while ((frame = reader.next())) this.#frames.push(frame);
+    this.#socket = world.tcp.connect(
+      { host, port },
+      {
+        opened: () => this.#isOpen = true,
+        received: (bytes) => {
+          reader.push(bytes);
+          let frame;
+          while ((frame = reader.next())) this.#frames.push(frame);
+        },
+        drained: () => {},
+        closed: () => this.#isClosed = true,
       },
-      drained: () => {},
-      closed: () => this.#isClosed = true,
-    });
+    );
   }
 
   get isOpen(): boolean {

@@ -53,10 +53,10 @@ export async function cluster(
     const name = `${settings.name ?? `n${index + 1}`}@${address}`;
     const events: NodeEvent[] = [];
     const onEvent = (event: NodeEvent) => void events.push(event);
-    const node = runNode({ ...settings, name }, {
-      world: sim.host(address),
-      onEvent,
-    });
+    const node = runNode(
+      { ...settings, name },
+      { world: sim.host(address), onEvent },
+    );
     const host = sim.network.host(address);
     return { name, address, host, events, node };
   });

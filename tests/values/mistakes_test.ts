@@ -53,15 +53,20 @@ const waits: Record<string, any> = {
 for (const [form, waiting] of Object.entries(waits)) {
   testKinds(kinds, `a delay of ${form} must be a number`, async (cluster) => {
     let ticks = 0;
-    const { actor } = await cluster.run(createMachine({
-      initial: "new",
-      on: { tick: ".late" },
-      states: {
-        new: { on: { go: "waiting" } },
-        waiting,
-        late: { entry: () => ticks++ },
-      },
-    }, { delays: { given: ({ event }) => event.ms } }));
+    const { actor } = await cluster.run(
+      createMachine(
+        {
+          initial: "new",
+          on: { tick: ".late" },
+          states: {
+            new: { on: { go: "waiting" } },
+            waiting,
+            late: { entry: () => ticks++ },
+          },
+        },
+        { delays: { given: ({ event }) => event.ms } },
+      ),
+    );
     for (const ms of [undefined, "604800000", NaN]) {
       await assert.rejects(
         cluster.settle(actor.ask({ ...go, ms })),

@@ -11,10 +11,10 @@ interface Actors {
 export const station = setup({
   actors: {
     print: fromPromise<string>(({ self, signal }): Promise<string> =>
-      nodeOf<Actors>(self).group("printers").ask({ type: "print" }, {
-        signal,
-        timeoutMs: 2_000,
-      })
+      nodeOf<Actors>(self).group("printers").ask(
+        { type: "print" },
+        { signal, timeoutMs: 2_000 },
+      )
     ),
   },
   actions: {

@@ -32,24 +32,31 @@ node.host("researcher", researcher, {
   work: { read: policy },
 });
 
-export const api = serve(node, {
-  chat: {
-    events: ["say", "stop", "approve", "reject"],
-    accepts: z.union([
-      z.object({ type: z.literal("say"), text: z.string().min(1).max(4_000) }),
-      z.object({ type: z.enum(["stop", "approve", "reject"]) }),
-    ]),
-    // The random key gives full access. A real shop has a login, and lets only its staff approve.
-    authorize: ({ key }) => /^[\da-f-]{36}$/.test(key),
-    view: {
-      snapshot: ({ value, context }) => ({
-        value,
-        call: context.call,
-        model: model.modelId,
-      }),
-      logs: { messages: (message) => message, answer: (token) => token },
+export const api = serve(
+  node,
+  {
+    chat: {
+      events: ["say", "stop", "approve", "reject"],
+      accepts: z.union([
+        z.object({
+          type: z.literal("say"),
+          text: z.string().min(1).max(4_000),
+        }),
+        z.object({ type: z.enum(["stop", "approve", "reject"]) }),
+      ]),
+      // The random key gives full access. A real shop has a login, and lets only its staff approve.
+      authorize: ({ key }) => /^[\da-f-]{36}$/.test(key),
+      view: {
+        snapshot: ({ value, context }) => ({
+          value,
+          call: context.call,
+          model: model.modelId,
+        }),
+        logs: { messages: (message) => message, answer: (token) => token },
+      },
     },
   },
-}, { batches: true });
+  { batches: true },
+);
 
 export type Api = typeof api;

@@ -32,20 +32,23 @@ export const account = setup<{ cents: number }, Deposit | Transfer>({})
           cents: context.cents + event.cents,
         })),
       },
-      transfer: [{
-        guard: ({ context, event }) =>
-          event.cents > 0 && event.cents <= context.cents,
-        // One commit stores the debit and the event, which then waits until the payee's shard has stored it.
-        actions: [
-          assign(({ context, event }) => ({
-            cents: context.cents - event.cents,
-          })),
-          sendTo(
-            ({ event }) => refTo<Payee>(typeOf(event.to), event.to),
-            ({ event }) => ({ type: "deposit", cents: event.cents }),
-          ),
-          reply(() => "sent"),
-        ],
-      }, { actions: reply(() => "refused") }],
+      transfer: [
+        {
+          guard: ({ context, event }) =>
+            event.cents > 0 && event.cents <= context.cents,
+          // One commit stores the debit and the event, which then waits until the payee's shard has stored it.
+          actions: [
+            assign(({ context, event }) => ({
+              cents: context.cents - event.cents,
+            })),
+            sendTo(
+              ({ event }) => refTo<Payee>(typeOf(event.to), event.to),
+              ({ event }) => ({ type: "deposit", cents: event.cents }),
+            ),
+            reply(() => "sent"),
+          ],
+        },
+        { actions: reply(() => "refused") },
+      ],
     },
   });

@@ -9,10 +9,10 @@ const accountOf = (key: string) => node.actor(typeOf(key), key);
 const timeoutMs = 60_000; // long enough for a small shard to move
 
 // With an id, this counts once, however often you run the program.
-await accountOf("ann").ask({ type: "deposit", cents: 10_000 }, {
-  id: "opening",
-  timeoutMs,
-});
+await accountOf("ann").ask(
+  { type: "deposit", cents: 10_000 },
+  { id: "opening", timeoutMs },
+);
 
 for (const to of ["bob", "cleo", "dan", "eve", "finn"]) {
   const balance = async () =>

@@ -12,10 +12,14 @@ export const node = await startNode<{ door: ByKey<typeof door> }>({
 });
 node.host("door", door, { store: false });
 
-export const api = serve(node, {
-  door: {
-    events: ["open", "close"],
-    authorize: ({ key }) => key === "front",
-    view: ({ value }) => ({ value }),
+export const api = serve(
+  node,
+  {
+    door: {
+      events: ["open", "close"],
+      authorize: ({ key }) => key === "front",
+      view: ({ value }) => ({ value }),
+    },
   },
-}, { socket: true, publicSocket: true });
+  { socket: true, publicSocket: true },
+);

@@ -7,14 +7,17 @@ const parcel = createMachine({
   initial: "packing",
   states: { packing: { after: { 10: "sent" } }, sent: { type: "final" } },
 });
-const order = createMachine({
-  initial: "open",
-  states: {
-    open: { on: { pay: "shipping" } },
-    shipping: { invoke: { src: "parcel", onDone: "done" } },
-    done: { type: "final" },
+const order = createMachine(
+  {
+    initial: "open",
+    states: {
+      open: { on: { pay: "shipping" } },
+      shipping: { invoke: { src: "parcel", onDone: "done" } },
+      done: { type: "final" },
+    },
   },
-}, { actors: { parcel: fromDurable<typeof parcel>("parcel") } });
+  { actors: { parcel: fromDurable<typeof parcel>("parcel") } },
+);
 
 const node = await startNode({
   topologies: {}, // one process needs no discovery

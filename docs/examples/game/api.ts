@@ -24,23 +24,27 @@ function identify(request: Request): string | undefined {
   return request.headers.get("x-player")?.match(/^\w{1,12}$/)?.[0];
 }
 
-export const api = serve(node, {
-  lobby: {
-    events: [],
-    authorize: ({ key }) => key === "main",
-    view: ({ context }) => ({ rooms: context.rooms }),
+export const api = serve(
+  node,
+  {
+    lobby: {
+      events: [],
+      authorize: ({ key }) => key === "main",
+      view: ({ context }) => ({ rooms: context.rooms }),
+    },
+    room: {
+      events: ["move"],
+      accepts: v.object({
+        type: v.literal("move"),
+        direction: v.picklist(["up", "down", "left", "right"]),
+      }),
+      authorize: ({ key, caller }) =>
+        /^\w{1,12}$/.test(key) && { add: { name: caller } },
+      presence: ({ caller }) => caller,
+      view: ({ context: { players, coin, node } }) => ({ players, coin, node }),
+    },
   },
-  room: {
-    events: ["move"],
-    accepts: v.object({
-      type: v.literal("move"),
-      direction: v.picklist(["up", "down", "left", "right"]),
-    }),
-    authorize: ({ key, caller }) =>
-      /^\w{1,12}$/.test(key) && { add: { name: caller } },
-    presence: ({ caller }) => caller,
-    view: ({ context: { players, coin, node } }) => ({ players, coin, node }),
-  },
-}, { identify, upgrade: Deno.upgradeWebSocket, socketHeaders: ["x-player"] });
+  { identify, upgrade: Deno.upgradeWebSocket, socketHeaders: ["x-player"] },
+);
 
 export type Api = typeof api;

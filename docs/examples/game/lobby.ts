@@ -28,10 +28,10 @@ export const lobby = setup({
           // A room that has died with its node reports no more.
           enqueue.cancel(room);
           if (players === 0) return;
-          enqueue.raise({ type: "report", room, players: 0 }, {
-            id: room,
-            delay: 30_000,
-          });
+          enqueue.raise(
+            { type: "report", room, players: 0 },
+            { id: room, delay: 30_000 },
+          );
         },
       ),
     },

@@ -40,14 +40,18 @@ function identify(request: Request): string | undefined {
   return isName(name) ? name : undefined;
 }
 
-export const api = serve(node, {
-  board: {
-    events: [...edits, "point"],
-    accepts: v.variant("type", [edit, point]),
-    authorize: ({ key, caller }) => isName(key) && { add: { by: caller } },
-    presence: ({ caller }) => caller,
-    view: ({ context: { notes, people, node } }) => ({ notes, people, node }),
+export const api = serve(
+  node,
+  {
+    board: {
+      events: [...edits, "point"],
+      accepts: v.variant("type", [edit, point]),
+      authorize: ({ key, caller }) => isName(key) && { add: { by: caller } },
+      presence: ({ caller }) => caller,
+      view: ({ context: { notes, people, node } }) => ({ notes, people, node }),
+    },
   },
-}, { identify, upgrade: Deno.upgradeWebSocket, socketHeaders: ["x-user"] });
+  { identify, upgrade: Deno.upgradeWebSocket, socketHeaders: ["x-user"] },
+);
 
 export type Api = typeof api;

@@ -144,8 +144,8 @@ and the functions that send them.
 ${lines.join("\n")}
 
 Nothing runs ${
-    linksTo(drawn.filter(isOnlyDrawn))
-  }. They draw the states of plain code, whose transitions the tests check
+  linksTo(drawn.filter(isOnlyDrawn))
+}. They draw the states of plain code, whose transitions the tests check
 against them.
 
 In the drawings, boxes are states, and arrows are labelled \`event [guard] / actions\`. \`after\` is the time spent in

@@ -6,10 +6,12 @@
 import { withoutUrlPassword } from "../../protocol/general/password.ts";
 import { outputTerminal } from "../terminal.ts";
 
-const units = [["d", 86_400_000], ["h", 3_600_000], ["min", 60_000], [
-  "s",
-  1000,
-]] as const;
+const units = [
+  ["d", 86_400_000],
+  ["h", 3_600_000],
+  ["min", 60_000],
+  ["s", 1000],
+] as const;
 
 /** `3 d ago` or `in 5 min`. */
 export function timeText(atMs: number, nowMs: number): string {

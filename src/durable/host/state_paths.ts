@@ -54,9 +54,10 @@ function pathsIn(text: string, names: readonly string[]): readonly Path[] {
     .sort((a, b) => b.length - a.length);
   const paths: string[][] = [[]];
   for (let rest = `${text}.`; rest !== "";) {
-    const name = whole.find((name) =>
-      rest.startsWith(`${name}.`) || rest.startsWith(`${name}, `)
-    ) ?? rest.split(/\.|, /, 1)[0]!;
+    const name =
+      whole.find((name) =>
+        rest.startsWith(`${name}.`) || rest.startsWith(`${name}, `)
+      ) ?? rest.split(/\.|, /, 1)[0]!;
     paths.at(-1)!.push(name);
     const endsRegion = rest[name.length] === ",";
     if (endsRegion) {

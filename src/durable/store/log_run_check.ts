@@ -80,9 +80,8 @@ export class RunCheck {
     const live = [...childrenIn(machine.snapshot)].map(([, child]) => child)
       .filter((child) => !hasEnded(child));
     for (const run of bookkeeping!.runs ?? []) {
-      const isUnrecorded = !run.hasEnded && !live.some(({ effectId }) =>
-            effectId === run.id
-          ) ||
+      const isUnrecorded =
+        !run.hasEnded && !live.some(({ effectId }) => effectId === run.id) ||
         live.some(({ src, number }) =>
           src === run.work && number! > run.number
         );

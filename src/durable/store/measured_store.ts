@@ -70,15 +70,18 @@ export function measuredStore(
   };
   // Only the first use of a method reaches the proxy, which is slow.
   return Object.create(
-    new Proxy({}, {
-      get(_, name: string, receiver: object): unknown {
-        const member = methods[name];
-        const value = typeof member === "function" ? measured(name) : member;
-        if (value !== member || unmeasured.has(name)) {
-          Object.defineProperty(receiver, name, { value });
-        }
-        return value;
+    new Proxy(
+      {},
+      {
+        get(_, name: string, receiver: object): unknown {
+          const member = methods[name];
+          const value = typeof member === "function" ? measured(name) : member;
+          if (value !== member || unmeasured.has(name)) {
+            Object.defineProperty(receiver, name, { value });
+          }
+          return value;
+        },
       },
-    }),
+    ),
   );
 }

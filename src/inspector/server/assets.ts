@@ -119,13 +119,16 @@ export function sharedResponse(
   headers: Readonly<Record<string, string>>,
 ): Response {
   let at = 0;
-  const body = new ReadableStream<Uint8Array<ArrayBuffer>>({
-    pull(controller) {
-      controller.enqueue(bytes.subarray(at, at + pieceBytes));
-      at += pieceBytes;
-      if (at >= bytes.length) controller.close();
+  const body = new ReadableStream<Uint8Array<ArrayBuffer>>(
+    {
+      pull(controller) {
+        controller.enqueue(bytes.subarray(at, at + pieceBytes));
+        at += pieceBytes;
+        if (at >= bytes.length) controller.close();
+      },
     },
-  }, { highWaterMark: 0 });
+    { highWaterMark: 0 },
+  );
   return new Response(body, {
     headers: { ...headers, "content-length": String(bytes.length) },
   });

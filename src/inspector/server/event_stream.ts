@@ -16,19 +16,22 @@ export function eventStream(
 ): Response {
   const encoder = new TextEncoder();
   let isCancelled = false;
-  const body = new ReadableStream<Uint8Array>({
-    async pull(controller): Promise<void> {
-      const { done, value } = await texts.next();
-      if (isCancelled) return;
-      if (!done) return controller.enqueue(encoder.encode(value));
-      over();
-      controller.close();
+  const body = new ReadableStream<Uint8Array>(
+    {
+      async pull(controller): Promise<void> {
+        const { done, value } = await texts.next();
+        if (isCancelled) return;
+        if (!done) return controller.enqueue(encoder.encode(value));
+        over();
+        controller.close();
+      },
+      cancel(): void {
+        isCancelled = true;
+        over();
+      },
     },
-    cancel(): void {
-      isCancelled = true;
-      over();
-    },
-  }, { highWaterMark: 0 });
+    { highWaterMark: 0 },
+  );
   return new Response(body, {
     headers: {
       "content-type": "text/event-stream",

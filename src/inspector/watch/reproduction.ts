@@ -58,10 +58,10 @@ function eventOf(event: { readonly type: string }): object {
   const { reply, ...fields } = Object.getOwnPropertyDescriptors(event);
   if (!reply) return event;
   const value = reply.get ? storedReply(false) : reply.value;
-  return Object.defineProperties({}, {
-    ...fields,
-    reply: { value, enumerable: true },
-  });
+  return Object.defineProperties(
+    {},
+    { ...fields, reply: { value, enumerable: true } },
+  );
 }
 
 /** The file of the action or guard that XState has called. Outer frames belong to whatever sent the event. */

@@ -22,14 +22,19 @@ export function addressPort(
       up({ type: "address.undecided", message });
     const check = (addresses: readonly string[]): void => {
       if (addresses.length === 0) return undecided(`${host} has no address`);
-      listener = listenAt(tcp, addresses, { port: 0 }, {
-        listening: () => up({ type: "address.checked", isHeld: true }),
-        accepted: () => undefined,
-        failed({ code, message }) {
-          if (code !== "address_unavailable") return undecided(message);
-          up({ type: "address.checked", isHeld: false });
+      listener = listenAt(
+        tcp,
+        addresses,
+        { port: 0 },
+        {
+          listening: () => up({ type: "address.checked", isHeld: true }),
+          accepted: () => undefined,
+          failed({ code, message }) {
+            if (code !== "address_unavailable") return undecided(message);
+            up({ type: "address.checked", isHeld: false });
+          },
         },
-      });
+      );
     };
     if (isName) {
       lookup = dns.lookup(host, (answer) => {

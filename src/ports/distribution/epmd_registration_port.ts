@@ -33,36 +33,39 @@ export function epmdRegistrationPort(
       const refuse = (reason: string) => up({ type: "epmd.refused", reason });
       let socket: TcpSocket;
       const register = (host: string): void => {
-        socket = world.tcp.connect({ host, port: epmdPort }, {
-          opened: () => void (wasOpen = true),
-          received(more) {
-            // EPMD sends nothing after its answer.
-            if (isRegistered) return;
-            bytes = concat(bytes, more);
-            const answer = decodeAliveAnswer(bytes);
-            if (!answer.ok) {
-              if (answer.error.code !== "truncated") refuse("epmd_nonsense");
-              return;
-            }
-            isRegistered = answer.value.result === 0;
-            if (isRegistered) up({ type: "epmd.registered" });
-            else refuse("name_taken");
+        socket = world.tcp.connect(
+          { host, port: epmdPort },
+          {
+            opened: () => void (wasOpen = true),
+            received(more) {
+              // EPMD sends nothing after its answer.
+              if (isRegistered) return;
+              bytes = concat(bytes, more);
+              const answer = decodeAliveAnswer(bytes);
+              if (!answer.ok) {
+                if (answer.error.code !== "truncated") refuse("epmd_nonsense");
+                return;
+              }
+              isRegistered = answer.value.result === 0;
+              if (isRegistered) up({ type: "epmd.registered" });
+              else refuse("name_taken");
+            },
+            drained: () => {},
+            closed(failure) {
+              const code = isRegistered ? undefined : failure?.code;
+              const isMissing = code === "unreachable" ||
+                code === "address_unavailable";
+              // The host may have no IPv4 at all, which Bun reports as a refusal.
+              const triesIpv6 = isMissing ||
+                code === "refused" && epmdAddress.includes(":");
+              if (triesIpv6 && host !== "::1") return register("::1");
+              // Nor need it have IPv6.
+              const isAbsent = code === "refused" || host === "::1" && !wasOpen;
+              if (isAbsent) up({ type: "epmd.absent" });
+              else refuse(`epmd_${failure?.code ?? "closed"}`);
+            },
           },
-          drained: () => {},
-          closed(failure) {
-            const code = isRegistered ? undefined : failure?.code;
-            const isMissing = code === "unreachable" ||
-              code === "address_unavailable";
-            // The host may have no IPv4 at all, which Bun reports as a refusal.
-            const triesIpv6 = isMissing ||
-              code === "refused" && epmdAddress.includes(":");
-            if (triesIpv6 && host !== "::1") return register("::1");
-            // Nor need it have IPv6.
-            const isAbsent = code === "refused" || host === "::1" && !wasOpen;
-            if (isAbsent) up({ type: "epmd.absent" });
-            else refuse(`epmd_${failure?.code ?? "closed"}`);
-          },
-        });
+        );
         socket.write(
           encodeEpmdRequest({ type: "alive", ...input, epmdAddress }),
         );

@@ -37,19 +37,22 @@ export function httpListenerPort(
         return { [Symbol.dispose]: () => {} };
       }
       let accepting: Disposable | undefined;
-      const listener = world.http.listen({ ...options, port }, {
-        listening({ address, port }, fingerprint) {
-          accepting = watchAccepting(
-            world,
-            listener,
-            () => up({ type: "http.refused", ...notAccepting }),
-          );
-          up({ type: "http.bound", address, port, fingerprint });
+      const listener = world.http.listen(
+        { ...options, port },
+        {
+          listening({ address, port }, fingerprint) {
+            accepting = watchAccepting(
+              world,
+              listener,
+              () => up({ type: "http.refused", ...notAccepting }),
+            );
+            up({ type: "http.bound", address, port, fingerprint });
+          },
+          respond,
+          failed: ({ code, message }) =>
+            up({ type: "http.refused", reason: code, message }),
         },
-        respond,
-        failed: ({ code, message }) =>
-          up({ type: "http.refused", reason: code, message }),
-      });
+      );
       return {
         [Symbol.dispose]() {
           accepting?.[Symbol.dispose]();

@@ -70,14 +70,17 @@ export function bodyOf(
   incoming: IncomingMessage,
   read?: (bytes: number) => void,
 ): ReadableStream<Uint8Array<ArrayBuffer>> {
-  return new ReadableStream({
-    async pull(controller) {
-      const bytes = await nextBytes(incoming);
-      if (!bytes) return controller.close();
-      read?.(bytes.length);
-      controller.enqueue(new Uint8Array(bytes));
+  return new ReadableStream(
+    {
+      async pull(controller) {
+        const bytes = await nextBytes(incoming);
+        if (!bytes) return controller.close();
+        read?.(bytes.length);
+        controller.enqueue(new Uint8Array(bytes));
+      },
     },
-  }, { highWaterMark: 0 });
+    { highWaterMark: 0 },
+  );
 }
 
 /** Everything received since the last call; undefined at the end. */

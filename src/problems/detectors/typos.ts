@@ -32,9 +32,10 @@ export class TypoDetector {
       const spellings = [...known].map(spellingOf);
       for (const [type] of entries) {
         const letters = lettersOf(type), words = type.split(".").map(lettersOf);
-        const [near] = spellings.find(([, it, count]) =>
-          isNear(count ? words.slice(0, count).join("") : letters, it)
-        ) ?? [];
+        const [near] =
+          spellings.find(([, it, count]) =>
+            isNear(count ? words.slice(0, count).join("") : letters, it)
+          ) ?? [];
         if (near === undefined || wants(known, type)) {
           continue;
         }

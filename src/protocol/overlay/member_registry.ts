@@ -186,12 +186,15 @@ export class MemberRegistry {
       if (refusal) return { refusal };
     }
     const endpoint = { address, port };
-    const member = newMember({ name, kind, endpoint, lastSeenAtMs: nowMs }, {
-      isProven: true,
-      isOnOverlayPort,
-      heartbeat: secondsOf(this.#wallMs(nowMs)),
-      ...(kind === "local" && { secret }),
-    });
+    const member = newMember(
+      { name, kind, endpoint, lastSeenAtMs: nowMs },
+      {
+        isProven: true,
+        isOnOverlayPort,
+        heartbeat: secondsOf(this.#wallMs(nowMs)),
+        ...(kind === "local" && { secret }),
+      },
+    );
     this.table.add(member);
     this.#heartbeats.returned(name);
     return { member, isNew: true };

@@ -139,9 +139,8 @@ function problemsOf(
   for (const { error, offset } of errors) {
     const place = placeAt(offset);
     if (byLine.has(place.line)) continue;
-    const [, advice] = mistakes.find(([start]) =>
-      start.test(text.charAt(offset))
-    ) ?? [];
+    const [, advice] =
+      mistakes.find(([start]) => start.test(text.charAt(offset))) ?? [];
     const message = sentenceOf(printParseErrorCode(error)) +
       (advice === undefined ? "" : `; ${advice}`);
     byLine.set(place.line, { ...place, message });

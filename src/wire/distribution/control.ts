@@ -62,15 +62,16 @@ const exit =
     return isPid(from) && isPid(to) ? { type, from, to, reason } : undefined;
   };
 
-const monitor = (type: "monitor" | "demonitor"): Meaning =>
-(
-  [, from, process, reference],
-) => {
-  const to = processOf(process);
-  return isPid(from) && to !== undefined && isReference(reference)
-    ? { type, from, to, reference }
-    : undefined;
-};
+const monitor =
+  (type: "monitor" | "demonitor"): Meaning =>
+  (
+    [, from, process, reference],
+  ) => {
+    const to = processOf(process);
+    return isPid(from) && to !== undefined && isReference(reference)
+      ? { type, from, to, reference }
+      : undefined;
+  };
 
 const monitorExit = (at?: number): Meaning => (elements, payload) => {
   const [, process, to, reference] = elements;

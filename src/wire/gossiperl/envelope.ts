@@ -33,11 +33,10 @@ const base64: Kind<string> = {
   write: (writer, value) => void writer.string(value),
 };
 
-const codec = struct<Record<"payloadType" | "text" | "id", string>>({}, {
-  payloadType: [1, name],
-  text: [2, base64],
-  id: [3, id],
-});
+const codec = struct<Record<"payloadType" | "text" | "id", string>>(
+  {},
+  { payloadType: [1, name], text: [2, base64], id: [3, id] },
+);
 
 /** Errors that mean damage or another key, because all programs write complete structs. */
 const damage: ReadonlySet<ThriftErrorCode> = new Set([

@@ -59,19 +59,25 @@ export const digestSubscription: StructCodec<DigestSubscription> = struct<
 export const digestStructs: Readonly<
   Record<KnownDigest["type"], StructCodec<KnownDigest>>
 > = {
-  digest: struct<Digest, "type">({ type: "digest" }, {
-    name: [1, name],
-    port: [2, port],
-    heartbeat: [3, heartbeat],
-    id: [4, id],
-    secret: [5, secret],
-  }),
-  digestAck: struct<DigestAck, "type">({ type: "digestAck" }, {
-    name: [1, name],
-    heartbeat: [2, heartbeat],
-    replyId: [3, id],
-    membership: [4, rows(digestMember)],
-  }),
+  digest: struct<Digest, "type">(
+    { type: "digest" },
+    {
+      name: [1, name],
+      port: [2, port],
+      heartbeat: [3, heartbeat],
+      id: [4, id],
+      secret: [5, secret],
+    },
+  ),
+  digestAck: struct<DigestAck, "type">(
+    { type: "digestAck" },
+    {
+      name: [1, name],
+      heartbeat: [2, heartbeat],
+      replyId: [3, id],
+      membership: [4, rows(digestMember)],
+    },
+  ),
   digestSubscriptions: struct<DigestSubscriptions, "type">(
     { type: "digestSubscriptions" },
     {
@@ -81,20 +87,18 @@ export const digestStructs: Readonly<
       subscriptions: [4, rows(digestSubscription)],
     },
   ),
-  digestExit: struct<DigestExit, "type">({ type: "digestExit" }, {
-    name: [1, name],
-    heartbeat: [2, heartbeat],
-    secret: [3, secret],
-  }),
+  digestExit: struct<DigestExit, "type">(
+    { type: "digestExit" },
+    { name: [1, name], heartbeat: [2, heartbeat], secret: [3, secret] },
+  ),
   digestSubscribe: subscribing("digestSubscribe"),
   digestUnsubscribe: subscribing("digestUnsubscribe"),
   digestSubscribeAck: subscribed("digestSubscribeAck"),
   digestUnsubscribeAck: subscribed("digestUnsubscribeAck"),
-  digestEvent: struct<DigestEvent, "type">({ type: "digestEvent" }, {
-    eventType: [1, name],
-    eventObject: [2, text],
-    heartbeat: [3, heartbeat],
-  }),
+  digestEvent: struct<DigestEvent, "type">(
+    { type: "digestEvent" },
+    { eventType: [1, name], eventObject: [2, text], heartbeat: [3, heartbeat] },
+  ),
   digestForwardedAck: struct<DigestForwardedAck, "type">(
     { type: "digestForwardedAck" },
     {
@@ -103,35 +107,44 @@ export const digestStructs: Readonly<
       secret: [3, secret],
     },
   ),
-  digestError: struct<DigestError, "type">({ type: "digestError" }, {
-    name: [1, name],
-    heartbeat: [2, heartbeat],
-    errorCode: [3, errorCode],
-    errorEntity: [4, text],
-    errorEntityName: [5, text],
-    errorMessage: [6, text],
-    replyId: [7, id],
-  }),
+  digestError: struct<DigestError, "type">(
+    { type: "digestError" },
+    {
+      name: [1, name],
+      heartbeat: [2, heartbeat],
+      errorCode: [3, errorCode],
+      errorEntity: [4, text],
+      errorEntityName: [5, text],
+      errorMessage: [6, text],
+      replyId: [7, id],
+    },
+  ),
 };
 
 function subscribing(
   type: DigestSubscribe["type"],
 ): StructCodec<DigestSubscribe> {
-  return struct<DigestSubscribe, "type">({ type }, {
-    name: [1, name],
-    heartbeat: [2, heartbeat],
-    id: [3, id],
-    eventTypes: [4, eventTypes],
-    secret: [5, secret],
-  });
+  return struct<DigestSubscribe, "type">(
+    { type },
+    {
+      name: [1, name],
+      heartbeat: [2, heartbeat],
+      id: [3, id],
+      eventTypes: [4, eventTypes],
+      secret: [5, secret],
+    },
+  );
 }
 
 function subscribed(
   type: DigestSubscribeAck["type"],
 ): StructCodec<DigestSubscribeAck> {
-  return struct<DigestSubscribeAck, "type">({ type }, {
-    heartbeat: [1, heartbeat],
-    replyId: [2, id],
-    eventTypes: [3, eventTypes],
-  });
+  return struct<DigestSubscribeAck, "type">(
+    { type },
+    {
+      heartbeat: [1, heartbeat],
+      replyId: [2, id],
+      eventTypes: [3, eventTypes],
+    },
+  );
 }

@@ -8,12 +8,15 @@ import { memberMachine } from "../../../actors/overlay/member.ts";
 import { newMember } from "../../../src/protocol/overlay/member.ts";
 import { after } from "../chart.ts";
 
-const record = newMember({
-  name: "b",
-  endpoint: { address: "10.0.0.2", port: 6666 },
-  kind: "remote",
-  lastSeenAtMs: 0,
-}, {});
+const record = newMember(
+  {
+    name: "b",
+    endpoint: { address: "10.0.0.2", port: 6666 },
+    kind: "remote",
+    lastSeenAtMs: 0,
+  },
+  {},
+);
 const thresholds = () => ({
   quarantineMs: 20_000,
   unreachableMs: 30_000,

@@ -95,11 +95,10 @@ function editor(context: () => Context, ...more: unknown[]): AnyStateMachine {
     durable: { store: database.store },
   });
   for (
-    const [size, bytes, count] of [["100 B", 100, 120], [
-      "100 kB",
-      1e5,
-      30,
-    ]] as const
+    const [size, bytes, count] of [
+      ["100 B", 100, 120],
+      ["100 kB", 1e5, 30],
+    ] as const
   ) {
     const context = (): Context => ({ n: 0, rows: records(bytes) });
     const plain = createActor(editor(context)).start();

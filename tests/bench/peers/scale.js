@@ -254,9 +254,12 @@ const scenarios = {
     const store = new PostgresStore(urlOf(database));
     await store.open();
     await add(node, "first");
-    const queries = [{}, { status: "active" }, { value: "idle" }, {
-      status: "parked",
-    }];
+    const queries = [
+      {},
+      { status: "active" },
+      { value: "idle" },
+      { status: "parked" },
+    ];
     const medians = [];
     for (const [first, last] of [[1, 100_000], [100_001, 1_000_000]]) {
       await copies("counter", first, last);
@@ -317,10 +320,10 @@ const scenarios = {
     const change = () =>
       Promise.all([new Promise((resolve) => seen = resolve), add(node, 1)]);
     for (
-      const [name, work] of [["ask to another replica", () => add(other, 1)], [
-        "change to another replica",
-        change,
-      ]]
+      const [name, work] of [
+        ["ask to another replica", () => add(other, 1)],
+        ["change to another replica", change],
+      ]
     ) {
       if (work === change) other.actor("counter", "1").subscribe(() => seen());
       show(

@@ -83,11 +83,10 @@ export class MeteredServer implements AsyncDisposable {
         statements.toFixed(2)
       } statements`,
     );
-    return [{ name, value: cpuMs, unit: "CPU ms" }, {
-      name,
-      value: statements,
-      unit: "statements",
-    }];
+    return [
+      { name, value: cpuMs, unit: "CPU ms" },
+      { name, value: statements, unit: "statements" },
+    ];
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

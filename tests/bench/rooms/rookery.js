@@ -17,27 +17,33 @@ export async function serve(
     },
   });
   if (role === "pages") await node.connect("host@127.0.0.1");
-  else {node.host("room", roomOf(load, rookery), {
+  else {
+    node.host("room", roomOf(load, rookery), {
       store: false,
       idleMs: 600_000,
       ...isFrozen && { freeze: true },
-    });}
+    });
+  }
   let server;
   if (role !== "host") {
-    const api = rookery.serve(node, {
-      room: {
-        events: ["input"],
-        accepts: v.object({
-          type: v.literal("input"),
-          a: v.number(),
-          b: v.number(),
-          seq: v.number(),
-        }),
-        authorize: ({ caller }) => ({ add: { name: caller } }),
-        presence: ({ caller }) => caller,
-        view: ({ context }) => context.world,
+    const api = rookery.serve(
+      node,
+      {
+        room: {
+          events: ["input"],
+          accepts: v.object({
+            type: v.literal("input"),
+            a: v.number(),
+            b: v.number(),
+            seq: v.number(),
+          }),
+          authorize: ({ caller }) => ({ add: { name: caller } }),
+          presence: ({ caller }) => caller,
+          view: ({ context }) => context.world,
+        },
       },
-    }, { identify: (request) => request.headers.get("x-player"), ...options });
+      { identify: (request) => request.headers.get("x-player"), ...options },
+    );
     // Waits until this node knows the host.
     await node.actor("room", "r0").snapshot();
     server = createServer({ keepAliveTimeout: 600_000 }, api.listener);

@@ -78,16 +78,19 @@ function pingPong(system: System, rounds: number): Run {
   const ping = counting.createMachine({
     context: fromZero,
     on: {
-      pong: [{
-        guard: ({ context }) => context.count < rounds,
-        actions: [
-          "count",
-          sendTo(
-            () => system.ref("pong", 0),
-            ({ self }) => ({ type: "ping", from: self }),
-          ),
-        ],
-      }, { actions: () => report(1) }],
+      pong: [
+        {
+          guard: ({ context }) => context.count < rounds,
+          actions: [
+            "count",
+            sendTo(
+              () => system.ref("pong", 0),
+              ({ self }) => ({ type: "ping", from: self }),
+            ),
+          ],
+        },
+        { actions: () => report(1) },
+      ],
     },
   });
   system.define("pong", pong, [0]);
@@ -106,16 +109,20 @@ function ring(system: System, hops: number): Run {
     context: fromZero,
     on: {
       get: { actions: "tell" },
-      token: [{
-        guard: ({ event }) => event.left > 0,
-        actions: [
-          "count",
-          sendTo(
-            ({ context }) => system.ref("link", (context.id + 1) % ids.length),
-            ({ event }) => ({ type: "token", left: event.left - 1 }),
-          ),
-        ],
-      }, { actions: ({ context }) => report(context.id) }],
+      token: [
+        {
+          guard: ({ event }) => event.left > 0,
+          actions: [
+            "count",
+            sendTo(
+              ({ context }) =>
+                system.ref("link", (context.id + 1) % ids.length),
+              ({ event }) => ({ type: "token", left: event.left - 1 }),
+            ),
+          ],
+        },
+        { actions: ({ context }) => report(context.id) },
+      ],
     },
   });
   system.define("link", link, ids);

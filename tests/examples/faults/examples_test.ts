@@ -369,9 +369,10 @@ Deno.test("building: door events reach the journal and the alarm once, and in or
     for (const value of [1, 2, 3]) {
       await cluster.request(
         (node) =>
-          node.actor("outbox", "main").ask({ type: "door", value }, {
-            id: `${value}`,
-          }),
+          node.actor("outbox", "main").ask(
+            { type: "door", value },
+            { id: `${value}` },
+          ),
         { on: "door" },
       );
     }

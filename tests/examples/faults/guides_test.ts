@@ -75,10 +75,10 @@ Deno.test("steps.md: the mail goes out, without a second label", async () => {
     await cluster.eventually(async ({ a }) => {
       await retryIfParked(a.actor("ship", "42"));
       assert.equal((await a.actor("ship", "42").snapshot()).status, "done");
-      assert.deepEqual([labels.size, ...mails], [
-        1,
-        "Parcel 1 is on its way to Oslo",
-      ]);
+      assert.deepEqual(
+        [labels.size, ...mails],
+        [1, "Parcel 1 is on its way to Oslo"],
+      );
     });
   });
 });
@@ -191,9 +191,11 @@ Deno.test("expense.ts: a scheduled expense is paid at most once", async () => {
     await cluster.request(async (node) => {
       const actor = node.actor("expense", "17");
       await actor.create({ manager: "mia" });
-      await actor.schedule("deadline", { cron: "* * * * *", zone: "UTC" }, {
-        type: "approve",
-      });
+      await actor.schedule(
+        "deadline",
+        { cron: "* * * * *", zone: "UTC" },
+        { type: "approve" },
+      );
     });
     await cluster.eventually(async ({ a }) => {
       const { value } = await a.actor("expense", "17").snapshot();

@@ -74,11 +74,10 @@ Deno.test("among endless types of events, the costly, the frequent and the long 
   });
   const of = (event: string) => rows.find((it) => it.event === event)!;
   assert(rows.length <= 60);
-  assert.deepEqual([
-    of("long").longestMs,
-    of("frequent").perSecond,
-    of("costly").share,
-  ], [8, 5_000, 5 / 32]);
+  assert.deepEqual(
+    [of("long").longestMs, of("frequent").perSecond, of("costly").share],
+    [8, 5_000, 5 / 32],
+  );
   assert.equal(share, (8 + 15_000 / 32) / 1_000);
 });
 
@@ -87,10 +86,10 @@ Deno.test("a long step names its own key, if another is busier", () => {
     tally.add(meter("hot"), "read", undefined, 50, 1);
     if (second === 7) tally.add(meter("rare"), "read", undefined, 400, 1);
   });
-  assert.deepEqual([found!.busiest, longestText(found!)], [
-    "meter/hot",
-    "400 ms (meter/rare)",
-  ]);
+  assert.deepEqual(
+    [found!.busiest, longestText(found!)],
+    ["meter/hot", "400 ms (meter/rare)"],
+  );
 });
 
 Deno.test("a node says that its times include waiting, after one pause or with little CPU throughout", () => {

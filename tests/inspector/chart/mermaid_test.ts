@@ -61,15 +61,10 @@ Deno.test("Mermaid's keywords can be names of states", () => {
   } as never);
   const { boxes, arrows } = drawn(machine);
   const shown = hostile.replace("\n", " ");
-  assert.deepEqual([...boxes.values()], [
-    "all of end",
-    "state",
-    shown,
-    "end",
-    "a b",
-    "a-b",
-    "_any",
-  ]);
+  assert.deepEqual(
+    [...boxes.values()],
+    ["all of end", "state", shown, "end", "a b", "a-b", "_any"],
+  );
   assert.equal(new Set(boxes.keys()).size, 7);
   assert(arrows.some(({ label }) => label === `${shown} / ${shown}`));
 });
@@ -93,13 +88,10 @@ Deno.test("machines with a parallel root or without states can be drawn", () => 
     on: { x: ".a" },
     states: { a: {}, b: { initial: "c", states: { c: {} } } },
   }));
-  assert.deepEqual([...parallel.boxes.keys()], [
-    "p",
-    "p__any",
-    "p_a",
-    "p_b",
-    "p_b_c",
-  ]);
+  assert.deepEqual(
+    [...parallel.boxes.keys()],
+    ["p", "p__any", "p_a", "p_b", "p_b_c"],
+  );
   const { lines } = drawn(createMachine({ id: "n", on: { x: {} } }));
   assert.deepEqual(lines.get("n__any"), ["x"]);
 });

@@ -37,18 +37,20 @@ const room = setup({
     move: {
       actions: assign({ moves: ({ context }) => context.moves + 1 }),
     },
-    jump: [{ guard: ({ event }) => event.to > 9, actions: "fall" }, {
-      actions: () => {},
-    }],
+    jump: [
+      { guard: ({ event }) => event.to > 9, actions: "fall" },
+      { actions: () => {} },
+    ],
   },
 });
 
 /** Three nodes with one store. The first is the one whose inspector is asked, and hosts nothing. */
 async function viewed() {
-  const joined = await cluster(3, { seed: 1 }, {
-    ...connecting(),
-    durable: { store: new MemoryStore() },
-  });
+  const joined = await cluster(
+    3,
+    { seed: 1 },
+    { ...connecting(), durable: { store: new MemoryStore() } },
+  );
   const { sim, members } = joined, [viewer] = members;
   await sim.advanceAsync(5_000);
   const sourceOf = ({ name: node }: Member) =>
@@ -104,9 +106,10 @@ Deno.test("a node that hosts nothing lists the types of its cluster, and shows a
     assert.equal((await sim.settle(source.chart(chart!)))!.states.length, 2);
   }
   const key = await ask<LiveKey>({ what: "key", id: "room/1" });
-  assert.deepEqual([order.context, key.detail.context], [{ moves: 1 }, {
-    moves: 1,
-  }]);
+  assert.deepEqual(
+    [order.context, key.detail.context],
+    [{ moves: 1 }, { moves: 1 }],
+  );
   const close = {
     what: "preview",
     id: "room/1",
@@ -205,9 +208,11 @@ Deno.test("the pages of a key are counted on all nodes that serve it", async () 
   const { sim, members: [viewer, second, third], ask } = nodes;
   await nodes.host((node) => node.host("room", room, { store: false }));
   const pages = [viewer, second, second].map(({ node }) => {
-    const api = serve(node as never, {
-      room: { events: [], authorize: () => true, view: () => ({}) },
-    }, { clock: sim.clock });
+    const api = serve(
+      node as never,
+      { room: { events: [], authorize: () => true, view: () => ({}) } },
+      { clock: sim.clock },
+    );
     const open = (key: string) =>
       connect("http://shop/api", {
         clock: sim.clock,
@@ -284,11 +289,13 @@ Deno.test("actors that a stuck descendant holds up are counted and listed, once 
     (await nodes.types()).map((
       { name, counts: [group] },
     ) => [name, group!.count, group!.heldUp]),
-    [["mail", 8, undefined], ["order", 2, 2], ["room", 2, undefined], [
-      "ship",
-      4,
-      4,
-    ], ["visit", 1, undefined]],
+    [
+      ["mail", 8, undefined],
+      ["order", 2, 2],
+      ["room", 2, undefined],
+      ["ship", 4, 4],
+      ["visit", 1, undefined],
+    ],
   );
   const stuck = async (more: object) =>
     (await ask<DurableActor[]>({

@@ -67,8 +67,10 @@ async function hostRooms(keys: readonly string[], idleMs?: number) {
             asked.push(host);
             return silent.has(host)
               ? new Promise(() => {})
-              : answers.get(host)!(v.parse(durableRequest, request)!, () =>
-                "chart");
+              : answers.get(host)!(
+                v.parse(durableRequest, request)!,
+                () => "chart",
+              );
           },
           actor: (_, key) => node.actor("room", key) as unknown as KeyedHandle,
         }),

@@ -47,9 +47,12 @@ Deno.test("a stalled postponed event links to the actor that its text names", as
   node.actor("till", "7").send({ type: "pay" });
   await sim.advanceAsync(400_000);
   const [{ rows: [row] }] = await shownBy(node.root, true);
-  assert.deepEqual([row.kind, row.link], ["postponed_stalled", {
-    actor: "till/7",
-  }]);
+  assert.deepEqual(
+    [row.kind, row.link],
+    ["postponed_stalled", {
+      actor: "till/7",
+    }],
+  );
   await sim.settle(node.stop());
 });
 
@@ -79,11 +82,10 @@ Deno.test("noise in one bucket hides no other, and viewers rarely make the node 
     sim.clock,
   );
   const { rows, unlisted } = await read();
-  assert.deepEqual([rows.length, unlisted, rows[1]!.subject], [
-    100,
-    900,
-    "bug",
-  ]);
+  assert.deepEqual(
+    [rows.length, unlisted, rows[1]!.subject],
+    [100, 900, "bug"],
+  );
   for (const expected of [1, 2, 2]) {
     sim.advance(15_000);
     await read();

@@ -26,9 +26,10 @@ const lot = setup({
 Deno.test("a save shows its state, its values, and the timers of children too", async () => {
   const sim = simulation({ seed: 1 }), store = new MemoryStore();
   const node = await sim.settle(
-    runNode({ topologies: {}, durable: { store } }, {
-      world: sim.host("10.0.0.1"),
-    }),
+    runNode(
+      { topologies: {}, durable: { store } },
+      { world: sim.host("10.0.0.1") },
+    ),
   );
   node.host("lot", lot, { store: { everyMs: 100 }, idleMs: 1_000 });
   const read = async () => savedKeyOf(await store.load("lot/1"), references);
@@ -68,9 +69,10 @@ Deno.test("a save shows its state, its values, and the timers of children too", 
 Deno.test("a save shows the events that are postponed in it", async () => {
   const sim = simulation({ seed: 1 }), store = new MemoryStore();
   const node = await sim.settle(
-    runNode({ topologies: {}, durable: { store } }, {
-      world: sim.host("10.0.0.1"),
-    }),
+    runNode(
+      { topologies: {}, durable: { store } },
+      { world: sim.host("10.0.0.1") },
+    ),
   );
   const closed = setup({}).createMachine({ on: { bid: postpone } });
   node.host("lot", closed, { store: { everyMs: 100 } });

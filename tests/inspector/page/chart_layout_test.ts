@@ -246,10 +246,11 @@ Deno.test("long actions give way to a guard, and a re-entry and an unreachable t
     states: {
       a: {
         on: {
-          read: [{ guard: "isPlausible", actions }, {
-            target: "b",
-            reenter: true,
-          }, { guard: "isLate", target: "b" }],
+          read: [
+            { guard: "isPlausible", actions },
+            { target: "b", reenter: true },
+            { guard: "isLate", target: "b" },
+          ],
         },
       },
       b: {},

@@ -187,9 +187,10 @@ Deno.test("a connection that came in is told by whose it is", () => {
     { node: "out@h", about: {} },
   ];
   const none = { overlays: [], topologies: [] };
-  assert.deepEqual([...callersIn({ ...none, connections })], [
-    [`${pool}/10.0.0.3:4242`, "in@h"],
-  ]);
+  assert.deepEqual(
+    [...callersIn({ ...none, connections })],
+    [[`${pool}/10.0.0.3:4242`, "in@h"]],
+  );
   assert.equal(callersIn(undefined).size, 0);
 });
 

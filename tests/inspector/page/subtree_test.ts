@@ -441,10 +441,10 @@ Deno.test("a fold has a card for a member that is gone after its crash, and for 
   const members = Array.from({ length: 9 }, (_, at) => rowOf(`m${at}`, "pool"));
   const pool = rowOf("pool", "root", { kind: "pool" });
   const now = momentOf(rowOf("root"), pool, ...members);
-  const marks = new Map<string, Mark>([["pool/job", "crashed"], [
-    "other/job",
-    "crashed",
-  ]]);
+  const marks = new Map<string, Mark>([
+    ["pool/job", "crashed"],
+    ["other/job", "crashed"],
+  ]);
   const fold = branchOf(now, "pool", marks, 0, undefined, ["m3"]);
   assert.equal(namesOf(fold), "pool\nactive (pool/job) pool/m3");
 });

@@ -50,13 +50,18 @@ export class Cluster {
       settled: () => Promise.resolve(),
     };
     const warn = (line: string) => void this.log.push(line);
-    const node = await sim.settle(start({
-      name: `${"abcd"[at]}@${address}`,
-      topologies: {},
-      distribution: { cookie: "test" },
-      ...at === 0 && { http: { ...users, port: 8080, local_token: false } },
-      ...settings,
-    }, { ...sim.host(address), http, warn }));
+    const node = await sim.settle(
+      start(
+        {
+          name: `${"abcd"[at]}@${address}`,
+          topologies: {},
+          distribution: { cookie: "test" },
+          ...at === 0 && { http: { ...users, port: 8080, local_token: false } },
+          ...settings,
+        },
+        { ...sim.host(address), http, warn },
+      ),
+    );
     this.#nodes.push(node);
     if (at > 0) await sim.settle(node.connect(this.#nodes[0]!.name));
     return node;

@@ -95,11 +95,14 @@ Deno.test("recent --details reaches running actors on all nodes, and lasts until
     (await cluster.search("")).nodes.map((it) => "hasDetails" in it);
   const door = b.spawn(
     "door",
-    createMachine({
-      id: "door",
-      invoke: { src: "bell" },
-      on: { push: { actions: sendTo("0.door", { type: "ring" }) } },
-    }, { actors: { bell: createMachine({}) } }),
+    createMachine(
+      {
+        id: "door",
+        invoke: { src: "bell" },
+        on: { push: { actions: sendTo("0.door", { type: "ring" }) } },
+      },
+      { actors: { bell: createMachine({}) } },
+    ),
   );
   assert.deepEqual(await detailed(), [true, false]);
   assert.match(await recent("--details"), /\nb@10.0.0.2: on, with details$/);

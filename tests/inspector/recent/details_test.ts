@@ -27,34 +27,41 @@ const detailed = () => ({
 });
 const sink = { on: { "*": { actions() {} } } };
 
-const session = createMachine({
-  id: "session",
-  context: { cents: 20 },
-  initial: "idle",
-  states: {
-    idle: {
-      on: {
-        pay: [{ guard: "isFree" }, {
-          target: "spending",
-          actions: [
-            assign({ cents: 40 }),
-            reply(() => "one-time-code" as never) as any,
-            ({ self }) => nodeOf(self).actor("bank").send({ type: "hold" }),
+const session = createMachine(
+  {
+    id: "session",
+    context: { cents: 20 },
+    initial: "idle",
+    states: {
+      idle: {
+        on: {
+          pay: [
+            { guard: "isFree" },
+            {
+              target: "spending",
+              actions: [
+                assign({ cents: 40 }),
+                reply(() => "one-time-code" as never) as any,
+                ({ self }) => nodeOf(self).actor("bank").send({ type: "hold" }),
+              ],
+            },
           ],
-        }],
+        },
       },
-    },
-    spending: {
-      invoke: {
-        src: fromPromise(({ self }) =>
-          nodeOf(self).actor("wallet", "0.pool.org").ask({ type: "spend" }, {
-            id: "bill-1",
-          }).then(() => {})
-        ),
+      spending: {
+        invoke: {
+          src: fromPromise(({ self }) =>
+            nodeOf(self).actor("wallet", "0.pool.org").ask(
+              { type: "spend" },
+              { id: "bill-1" },
+            ).then(() => {})
+          ),
+        },
       },
     },
   },
-}, { guards: { isFree: () => false } });
+  { guards: { isFree: () => false } },
+);
 
 async function paymentReport(settings: object): Promise<string[]> {
   await using cluster = new Cluster();
@@ -122,9 +129,10 @@ Deno.test("a handled event is found by its false guard", async () => {
     fallback: order({ pay: [guarded, note] }),
     wildcard: { ...plain, on: { "*": note } },
     parallel: { type: "parallel", states: { plain, audit: sink } },
-    always: order({ pay: "checking" }, {
-      checking: { always: [guarded, "unpaid"] },
-    }),
+    always: order(
+      { pay: "checking" },
+      { checking: { always: [guarded, "unpaid"] } },
+    ),
     raise: order({
       pay: { actions: raise({ type: "check" }) },
       check: guarded,
@@ -280,10 +288,10 @@ Deno.test("a step lists its first sends, and an undone step has none", async () 
   await cluster.sim.settle(till.ask({ type: "pay" }));
   await assert.rejects(cluster.sim.settle(till.ask({ type: "fail" })));
   const listed = (await cluster.search("pay")).events[0]!.sends!;
-  assert.deepEqual([listed[0], ...listed.slice(8)], [
-    'hold to bank {"n":0}',
-    "2 more",
-  ]);
+  assert.deepEqual(
+    [listed[0], ...listed.slice(8)],
+    ['hold to bank {"n":0}', "2 more"],
+  );
   assert.equal((await cluster.lines("sent")).length, 10);
 });
 
@@ -329,9 +337,10 @@ for (const kind of kinds) {
           },
         },
         paying: {
-          invoke: [{ id: "charge", src: endless }, {
-            src: fromCallback(() => {}),
-          }],
+          invoke: [
+            { id: "charge", src: endless },
+            { src: fromCallback(() => {}) },
+          ],
           on: { again: { target: "paying", reenter: true }, expire: "expired" },
         },
         expired: {},
@@ -344,11 +353,10 @@ for (const kind of kinds) {
     const { events } = await cluster.search("cancelled");
     assert.deepEqual(
       events.map((it) => [it.actor.replace("/1", ""), it.type, it.outcome]),
-      [["order/charge", "again", "stopped"], [
-        "order/charge",
-        "expire",
-        "stopped",
-      ]],
+      [
+        ["order/charge", "again", "stopped"],
+        ["order/charge", "expire", "stopped"],
+      ],
     );
   });
 }

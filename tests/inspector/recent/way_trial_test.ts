@@ -91,8 +91,10 @@ Deno.test("a row names the transitions that were taken and the guards that were 
         : node.spawn(`m${n}`, machine);
       const ask = (type: string) =>
         sim.settle(
-          actor.ask({ type }).then(() => true, (error: any) =>
-            error.code === "unhandled"),
+          actor.ask({ type }).then(
+            () => true,
+            (error: any) => error.code === "unhandled",
+          ),
         );
       const byId = new Map(transitions.map((it) => [transitionId(it), it]));
       await ask("first");

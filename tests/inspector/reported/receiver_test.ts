@@ -44,11 +44,10 @@ Deno.test("a program with createWebSocketInspector() appears with its chart and 
     [...all ?? [], ...rows ?? []].length > 0
   );
   const [row] = all;
-  assert.deepEqual([row?.name, row?.kind, row?.value], [
-    "till",
-    "machine",
-    "idle",
-  ]);
+  assert.deepEqual(
+    [row?.name, row?.kind, row?.value],
+    ["till", "machine", "idle"],
+  );
   const chart = await fetch(`${base}/inspector/charts/${row!.chart}`);
   const { states } = await chart.json();
   assert.deepEqual(states.map(({ key }: { key: string }) => key), [
@@ -64,11 +63,10 @@ Deno.test("a program with createWebSocketInspector() appears with its chart and 
   const { steps: [step] = [] } = await until(({ steps = [] }) =>
     steps.length > 0
   );
-  assert.deepEqual([step?.type, step?.payload, step?.value], [
-    "pay",
-    { cents: 500 },
-    "paid",
-  ]);
+  assert.deepEqual(
+    [step?.type, step?.payload, step?.value],
+    ["pay", { cents: 500 }, "paid"],
+  );
   assert.deepEqual(step?.changes, [{ path: ["cents"], before: 0, after: 500 }]);
   program.stop();
   await reader.cancel();

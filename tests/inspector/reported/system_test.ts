@@ -35,9 +35,10 @@ function started(sessionId: string, snapshot: object = {}): object {
 /** Reports two actors of a machine as the real package does. */
 async function drawn(config: object, serializationDepthLimit = 10) {
   const { system, warnings, frame } = reported();
-  const program = createInspector({ send: system.connect() }, {
-    serializationDepthLimit,
-  });
+  const program = createInspector(
+    { send: system.connect() },
+    { serializationDepthLimit },
+  );
   const machine = createMachine({ id: "shop", ...config });
   program.actor(createActor(machine));
   program.actor(createActor(machine));
@@ -122,9 +123,9 @@ Deno.test("a program that exits without a goodbye is shown as disconnected", asy
     await reader.next();
     const { all = [] } = await reader.frame();
     await reader.cancel();
-    assert.deepEqual(all.map((row) => [row.status, row.isDisconnected]), [[
-      "stopped",
-      true,
-    ], ["done", undefined]]);
+    assert.deepEqual(all.map((row) => [row.status, row.isDisconnected]), [
+      ["stopped", true],
+      ["done", undefined],
+    ]);
   });
 });

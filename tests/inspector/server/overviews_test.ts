@@ -17,12 +17,10 @@ Deno.test("the overview names a node that doesn't answer, and leaves out those w
     nodes: () => Object.keys(sources).map((name) => ({ name, isSelf: false })),
     source: (name) => sources[name!] as InspectorSource | undefined,
   }));
-  assert.deepEqual(overviews, [{
-    node: "silent",
-    rows: [],
-    count: 0,
-    unknown: "no answer",
-  }, { node: "healthy", rows: [], count: 3 }]);
+  assert.deepEqual(overviews, [
+    { node: "silent", rows: [], count: 0, unknown: "no answer" },
+    { node: "healthy", rows: [], count: 3 },
+  ]);
 });
 
 Deno.test("the overview names the nodes that it doesn't ask", async () => {

@@ -59,9 +59,10 @@ Deno.test("a change is found among thousands of entries, and many changes become
     assert.deepEqual(shown(kind(notes), kind(moved)), ["it.4000.x 4000 -1"]);
   }
   const numbers = Array.from({ length: 30 }, (_, n) => n);
-  const changes = changesBetween({ numbers }, {
-    numbers: numbers.toReversed(),
-  });
+  const changes = changesBetween(
+    { numbers },
+    { numbers: numbers.toReversed() },
+  );
   assert.deepEqual(changes.map(({ path }) => path), [["numbers"]]);
   assert.equal(textsOf(changes)[0], "numbers.0 0 29");
 });
@@ -76,16 +77,29 @@ Deno.test("the page takes apart the whole lists that earlier releases have recor
 });
 
 Deno.test("changes lead from each context to the next, and back", async () => {
-  const entry = fc.constantFrom<unknown>(1, 2, 3, null, undefined, ann, bob, [
+  const entry = fc.constantFrom<unknown>(
     1,
-  ], [ann, 2]);
+    2,
+    3,
+    null,
+    undefined,
+    ann,
+    bob,
+    [1],
+    [ann, 2],
+  );
   const list = fc.array(entry, { maxLength: 4 });
   const key = fc.constantFrom("a", "b", "c");
-  const context = fc.record({
-    list,
-    set: fc.uniqueArray(fc.nat(5), { maxLength: 3 }).map((all) => new Set(all)),
-    map: fc.array(fc.tuple(key, fc.nat(2))).map((all) => new Map(all)),
-  }, { noNullPrototype: true });
+  const context = fc.record(
+    {
+      list,
+      set: fc.uniqueArray(fc.nat(5), { maxLength: 3 }).map((all) =>
+        new Set(all)
+      ),
+      map: fc.array(fc.tuple(key, fc.nat(2))).map((all) => new Map(all)),
+    },
+    { noNullPrototype: true },
+  );
   await fc.assert(
     fc.property(context, context, (before, after) => {
       const changes = changesBetween(before, after);

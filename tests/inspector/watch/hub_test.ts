@@ -138,10 +138,10 @@ Deno.test("a restarted actor keeps its place among its siblings, for present and
 });
 
 Deno.test("unchanged rows are not sent again", async () => {
-  using at = inspected([{ id: "hall", logic: lamp }, {
-    id: "cellar",
-    logic: lamp,
-  }]);
+  using at = inspected([
+    { id: "hall", logic: lamp },
+    { id: "cellar", logic: lamp },
+  ]);
   const viewer = at.connect();
   await at.pass(1_000);
   viewer.take();

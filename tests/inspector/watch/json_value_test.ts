@@ -68,9 +68,17 @@ Deno.test("placeholders differ from strings with the same text", () => {
     assert.equal(jsonOf(words), words);
     assert.equal(wordsOf(words), undefined);
   }
-  const plain: readonly Json[] = [null, 1, true, "$", [], ["$"], {}, { $: 1 }, {
-    a: "b",
-  }];
+  const plain: readonly Json[] = [
+    null,
+    1,
+    true,
+    "$",
+    [],
+    ["$"],
+    {},
+    { $: 1 },
+    { a: "b" },
+  ];
   for (const value of plain) assert.equal(wordsOf(value), undefined);
   assert.equal(wordsOf({ $: "b", a: "b" }), undefined);
 });

@@ -139,10 +139,16 @@ Deno.test("objects that change in place are noticed within a second", async () =
 });
 
 Deno.test("details have the actor's timers, the next first, with their names in the chart", async () => {
-  const logic = createMachine({
-    initial: "waiting",
-    states: { waiting: { after: { patience: "late", 700: "late" } }, late: {} },
-  }, { delays: { patience: 60_000 } });
+  const logic = createMachine(
+    {
+      initial: "waiting",
+      states: {
+        waiting: { after: { patience: "late", 700: "late" } },
+        late: {},
+      },
+    },
+    { delays: { patience: 60_000 } },
+  );
   const beganAtMs = Date.now();
   using at = inspected([{ id: "guest", logic }]);
   const endedAtMs = Date.now();
@@ -178,9 +184,10 @@ Deno.test("the transitions of a selected actor match its chart", async () => {
   at.at("door").send({ type: "knock" });
   await at.pass(2_000);
   const fired = firedIn(viewer.take());
-  assert.deepEqual(fired, [["door.shut~0", "door.ajar~0", "door~0"], [
-    "door.open~0",
-  ]]);
+  assert.deepEqual(fired, [
+    ["door.shut~0", "door.ajar~0", "door~0"],
+    ["door.open~0"],
+  ]);
   const known = transitionsOf(chartOf(logic)!);
   assert.deepEqual(fired.flat().filter((id) => !known.includes(id)), []);
 });
@@ -218,11 +225,14 @@ Deno.test("an actor that throws when it is read affects neither itself nor other
   const unreadable = createMachine({
     id: "unreadable",
     context: {
-      hidden: new Proxy({}, {
-        ownKeys() {
-          throw new Error("no keys");
+      hidden: new Proxy(
+        {},
+        {
+          ownKeys() {
+            throw new Error("no keys");
+          },
         },
-      }),
+      ),
     },
   });
   using at = inspected([

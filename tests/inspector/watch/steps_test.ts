@@ -90,11 +90,10 @@ Deno.test("each step of the selected actor has its event, transitions and change
     after: 30,
   }]);
   assert.deepEqual([first.value, first.to], ["cold", at.idAt("oven")]);
-  assert.deepEqual([ignored.type, ignored.fired, ignored.changes], [
-    "open",
-    undefined,
-    undefined,
-  ]);
+  assert.deepEqual(
+    [ignored.type, ignored.fired, ignored.changes],
+    ["open", undefined, undefined],
+  );
   assert.deepEqual(last.payload, { by: 200, pin: "protected" });
   assert.deepEqual([last.value, last.fired?.length], ["hot", 2]);
   assert(!JSON.stringify(frames).match(/1234|5678/));
@@ -212,10 +211,10 @@ Deno.test("viewers may send events only to actors of the program, and only if th
   const entry = lifecycle(at.at("oven")).recent().at(-1)!;
   assert.equal(entry.type === "event_sent" && entry.event, "heat");
   const refused = await send("bell");
-  assert.deepEqual([refused.ok, "code" in refused && refused.code], [
-    false,
-    "unsupported",
-  ]);
+  assert.deepEqual(
+    [refused.ok, "code" in refused && refused.code],
+    [false, "unsupported"],
+  );
   using other = inspected(kitchen);
   const forbidden = other.hub.act({
     action: "send",

@@ -20,10 +20,11 @@ const shaky = createMachine({
 const intensity = { restarts: 2, withinMs: 10_000 };
 
 for (
-  const [strategy, names] of [["one_for_one", ""], ["rest_for_one", "c"], [
-    "one_for_all",
-    "ac",
-  ]] as const
+  const [strategy, names] of [
+    ["one_for_one", ""],
+    ["rest_for_one", "c"],
+    ["one_for_all", "ac"],
+  ] as const
 ) {
   for (
     const [budget, own] of Object.entries({

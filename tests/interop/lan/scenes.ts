@@ -58,9 +58,10 @@ export const scenes: Record<string, Scene> = {
     await lan.together();
   },
   async snooping_switch_ipv6(lan) {
-    await lan.running({ on: "eth0", group: "ff12::8484" }, {
-      isSnooping: true,
-    });
+    await lan.running(
+      { on: "eth0", group: "ff12::8484" },
+      { isSnooping: true },
+    );
     await sleep(14_000);
     await lan.together();
   },

@@ -155,9 +155,10 @@ export function memberOn(
       enqueue.sendTo(ref, { type: "note", op: owe(`${op} ${kind}`), from, n });
     }
     if (left === 0) return;
-    enqueue.raise({ type: "tell", op: owe(`${op}+`), to, left: left - 1 }, {
-      delay: 7,
-    });
+    enqueue.raise(
+      { type: "tell", op: owe(`${op}+`), to, left: left - 1 },
+      { delay: 7 },
+    );
   });
   const on = {
     note: step(),

@@ -65,17 +65,20 @@ class Generator {
     }
     root.on["xstate.error.actor.*"] = { actions: this.#log("error") };
     root.on["xstate.snapshot.*"] = { actions: this.#log("sees") };
-    return x.createMachine({
-      ...root,
-      context: ({ input }: any) => ({
-        name: "top",
-        ...input,
-        n: 1,
-        serial: 0,
-        kept: [],
-      }),
-      output: ({ context }: any) => context.n,
-    }, { actors: this.#actors });
+    return x.createMachine(
+      {
+        ...root,
+        context: ({ input }: any) => ({
+          name: "top",
+          ...input,
+          n: 1,
+          serial: 0,
+          kept: [],
+        }),
+        output: ({ context }: any) => context.n,
+      },
+      { actors: this.#actors },
+    );
   }
 
   /** A state with its descendants, so far without transitions. */

@@ -70,9 +70,11 @@ async function slowHandshake(cluster: Cluster, { below, pick }: Dice) {
 
 async function nobodyThere(cluster: Cluster, { pick }: Dice) {
   const kind = pick(["no host", "no node", "another cookie"]);
-  const other = await cluster.start([], {}, {
-    cookie: "the cookie of another cluster",
-  });
+  const other = await cluster.start(
+    [],
+    {},
+    { cookie: "the cookie of another cluster" },
+  );
   if (kind === "no host") cluster.sim.network.partition([["10.0.0.1"]]);
   const node = await startHost(cluster, [
     kind === "no node" ? "absent@10.0.0.1" : other.name,
@@ -174,10 +176,10 @@ async function twoCopies(cluster: Cluster, { below, pick }: Dice) {
   const younger = await startHost(cluster, [], {}, options);
   const keys = ["main", ...keysUpTo(4)];
   for (
-    const [node, times] of [[older, isOlderUsed ? 2 : 0], [
-      younger,
-      isYoungerUsed ? 1 : 0,
-    ]]
+    const [node, times] of [
+      [older, isOlderUsed ? 2 : 0],
+      [younger, isYoungerUsed ? 1 : 0],
+    ]
   ) {
     await Promise.all(keys.map((key) => node.actor("room", key).snapshot()));
     for (let time = 0; time < times; time++) await add(node, keys);

@@ -41,10 +41,12 @@ export class Society {
 
   constructor(seed: number, isSaved: boolean) {
     const { chance, pick } = this.#dice = new Dice(`society ${seed}`);
-    const delaysMs = pick<[number, number]>([[0.1, 1], [0.1, 1], [1, 8], [
-      10,
-      30,
-    ]]);
+    const delaysMs = pick<[number, number]>([
+      [0.1, 1],
+      [0.1, 1],
+      [1, 8],
+      [10, 30],
+    ]);
     this.#isSaved = isSaved;
     this.#cluster = new Cluster(seed, isSaved, ...delaysMs);
     this.#drainMs = pick([undefined, undefined, undefined, 8_000, 20_000]);
@@ -260,10 +262,15 @@ export class Society {
         const ms = pick([300, 2_000, 9_000]);
         const givesUp = ms === 9_000 && chance(0.5);
         if (!chance(0.25)) return;
-        void this.#ask(home, id, { type: "poll", ms }, {
-          timeoutMs: givesUp ? 4_000 : 40_000,
-          ...chance(0.5) && { id: `id${this.#serial}` },
-        });
+        void this.#ask(
+          home,
+          id,
+          { type: "poll", ms },
+          {
+            timeoutMs: givesUp ? 4_000 : 40_000,
+            ...chance(0.5) && { id: `id${this.#serial}` },
+          },
+        );
       },
       () => {
         const options = { id: `id${this.#serial}` };

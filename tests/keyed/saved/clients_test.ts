@@ -48,9 +48,11 @@ class Site extends SavingNodes {
 
   async open(served: object = {}, options: object = {}): Promise<void> {
     const store = { everyMs: 60_000 };
-    this.node = await this.saving(this.#machine, { store, ...options }, {
-      drain_ms: 500,
-    });
+    this.node = await this.saving(
+      this.#machine,
+      { store, ...options },
+      { drain_ms: 500 },
+    );
     const room = {
       events: ["edit"],
       authorize: () => true,
@@ -122,10 +124,10 @@ Deno.test("an edit that misses the idle stop of its key counts once", async () =
   const edits = Promise.all([site.edit("b"), site.edit("c")]);
   await site.until(() => site.node.keyed.count("room") === 0);
   site.isOffline = false;
-  assert.deepEqual([await site.settle(edits), site.acted], [
-    ["done", "done"],
-    "abc",
-  ]);
+  assert.deepEqual(
+    [await site.settle(edits), site.acted],
+    [["done", "done"], "abc"],
+  );
 });
 
 Deno.test("the first edit of a key without a row outlasts a restart", async () => {

@@ -53,19 +53,20 @@ Deno.test("a key whose last save keeps failing can be deleted", async () => {
   await all.pass(20_000);
   mend();
   await all.settle(node.actor("room", "1").delete({ timeoutMs: 100 }));
-  assert.deepEqual([await all.storedOf("1"), node.keyed.count("room")], [
-    undefined,
-    0,
-  ]);
+  assert.deepEqual(
+    [await all.storedOf("1"), node.keyed.count("room")],
+    [undefined, 0],
+  );
 });
 
 for (const change of ["joins", "stops"]) {
   Deno.test(`a deletion happens once, and before later calls, if a host ${change} meanwhile`, async () => {
     for (
-      const [idleMs, slow] of [[60_000, "append"], [1_000, "append"], [
-        1_000,
-        "load",
-      ]] as const
+      const [idleMs, slow] of [
+        [60_000, "append"],
+        [1_000, "append"],
+        [1_000, "load"],
+      ] as const
     ) {
       await using all = new SavingNodes();
       const stays = await all.saving(room, { idleMs }),
@@ -89,10 +90,10 @@ for (const change of ["joins", "stops"]) {
         const { bookkeeping } = JSON.parse(
           (await all.store.load(`room/${key}`)).state,
         );
-        assert.deepEqual([(await all.storedOf(key)).n, bookkeeping.deletions], [
-          1,
-          1,
-        ]);
+        assert.deepEqual(
+          [(await all.storedOf(key)).n, bookkeeping.deletions],
+          [1, 1],
+        );
       }
       assert.deepEqual(all.losses, []);
     }

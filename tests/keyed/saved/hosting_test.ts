@@ -293,11 +293,10 @@ Deno.test("a node with saved and durable types saves the first, and hands the wo
   await all.settle(a.stop());
   await all.pass(2_000);
   assert.equal((await all.storedOf("1")).n, 2);
-  assert.deepEqual([starts, all.losses, all.seen("lease_revoked")], [
-    2,
-    [],
-    [],
-  ]);
+  assert.deepEqual(
+    [starts, all.losses, all.seen("lease_revoked")],
+    [2, [], []],
+  );
 });
 
 for (const isAbandoned of [true, false]) {

@@ -59,12 +59,15 @@ const before = createMachine({
 /** Later versions of that machine that start something, with their options. */
 const starting: Record<string, readonly [states: object, options?: object]> = {
   "a new delay": [{ open: { after: { 30_000: "closed" } } }],
-  "a timer from migrate": [{ open: { on: { close: "closed" } } }, {
-    migrate: (stored: any) => ({
-      ...stored,
-      timers: [{ event: { type: "close" }, dueAtMs: 8e12 }],
-    }),
-  }],
+  "a timer from migrate": [
+    { open: { on: { close: "closed" } } },
+    {
+      migrate: (stored: any) => ({
+        ...stored,
+        timers: [{ event: { type: "close" }, dueAtMs: 8e12 }],
+      }),
+    },
+  ],
 };
 
 for (const [what, [states, options]] of Object.entries(starting)) {

@@ -209,11 +209,10 @@ Deno.test("a key that is created again sends the events of the deleted one first
 });
 
 for (
-  const [kind, before, after] of [["saved", durable, saved], [
-    "durable",
-    saved,
-    durable,
-  ]] as const
+  const [kind, before, after] of [
+    ["saved", durable, saved],
+    ["durable", saved, durable],
+  ] as const
 ) {
   Deno.test(`events follow a recipient whose type becomes ${kind} while they wait`, async () => {
     // Between durable actors, events wait in the inbox.

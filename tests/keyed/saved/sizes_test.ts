@@ -102,11 +102,10 @@ Deno.test("callers on another node send nothing more while their keys load, and 
     ...given: unknown[]
   ) => (attempts++, answered.apply(router, given));
   await addToAll(all, caller, 300);
-  assert.deepEqual([attempts, loads.count, host.keyed.count("room")], [
-    300,
-    300,
-    301,
-  ]);
+  assert.deepEqual(
+    [attempts, loads.count, host.keyed.count("room")],
+    [300, 300, 301],
+  );
 });
 
 Deno.test("a call that waits for a key across a partition reads no state, and ends its checks with its time limit", async () => {

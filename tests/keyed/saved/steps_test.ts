@@ -61,16 +61,21 @@ Deno.test("a throw takes back children, system ids and timers, and restarts the 
     receive(() => log.push(`${input} receives`));
     return () => log.push(`${input} stops`);
   });
-  const node = await all.saving(roomWith({
-    states: { open: stateOf("old"), next: stateOf("new") },
-    on: {
-      leave: {
-        target: ".next",
-        actions: x.sendTo(({ self }) => self, { type: "crash" }),
+  const node = await all.saving(
+    roomWith(
+      {
+        states: { open: stateOf("old"), next: stateOf("new") },
+        on: {
+          leave: {
+            target: ".next",
+            actions: x.sendTo(({ self }) => self, { type: "crash" }),
+          },
+          ping: { actions: x.sendTo(({ system }) => system.get("feed"), add) },
+        },
       },
-      ping: { actions: x.sendTo(({ system }) => system.get("feed"), add) },
-    },
-  }, { feed }));
+      { feed },
+    ),
+  );
   await assert.rejects(all.ask(node, "1", { type: "leave" }), isExit);
   assert.equal((await all.ask(node, "1", { type: "ping" })).value, "open");
   await all.pass(2_000);
@@ -203,14 +208,17 @@ Deno.test("a timer that throws gets ten attempts while later ones wait, and then
 
 Deno.test("an event that changes only a child, or the context in place, is saved", async () => {
   await using all = new SavingNodes();
-  const machine = roomWith({
-    context: () => ({ list: [] }),
-    invoke: { id: "child", src: "room" },
-    on: {
-      add: { actions: x.forwardTo("child") },
-      push: { actions: ({ context }: any) => context.list.push(1) },
+  const machine = roomWith(
+    {
+      context: () => ({ list: [] }),
+      invoke: { id: "child", src: "room" },
+      on: {
+        add: { actions: x.forwardTo("child") },
+        push: { actions: ({ context }: any) => context.list.push(1) },
+      },
     },
-  }, { room });
+    { room },
+  );
   for (const n of [1, 2, 3]) {
     const node = await all.saving(machine);
     assert.equal(await all.ask(node, "child", add), n);

@@ -105,10 +105,10 @@ Deno.test("after a restart, an overdue timer fires before a promise runs again, 
   const promise = fromPromise(() => Promise.resolve(runs++));
   const callback = fromCallback(({ sendBack }) => sendBack(bid));
   for (
-    const [before, after] of [[
-      fromPromise(() => new Promise(() => {})),
-      promise,
-    ], [fromCallback(() => {}), callback]]
+    const [before, after] of [
+      [fromPromise(() => new Promise(() => {})), promise],
+      [fromCallback(() => {}), callback],
+    ]
   ) {
     await using all = new SavingNodes();
     const first = await all.saving(race(before));

@@ -267,9 +267,10 @@ export async function trial(
       const step = stepped(on, context, event), { serial, ringMs } = event;
       enqueue.assign({ step });
       if (ringMs) {
-        enqueue.raise({ type: "add", serial: -serial, dueAt: now() + ringMs }, {
-          delay: ringMs,
-        });
+        enqueue.raise(
+          { type: "add", serial: -serial, dueAt: now() + ringMs },
+          { delay: ringMs },
+        );
       }
       enqueue(() => event.reply?.(step));
     });
@@ -481,9 +482,10 @@ export async function trial(
       const asked = running.filter((key) => !deletingUntil.has(key)).map((
         key,
       ) =>
-        pick(up()).node.actor("board", key).ask({ type: "read" }, {
-          timeoutMs: 2_000,
-        })
+        pick(up()).node.actor("board", key).ask(
+          { type: "read" },
+          { timeoutMs: 2_000 },
+        )
           .catch(() =>
             fault("outage", `board/${key} was in memory, and no longer answers`)
           )

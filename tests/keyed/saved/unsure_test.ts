@@ -48,44 +48,47 @@ function race({ sim: { clock } }: SavingNodes): any {
       { type: "note", cause },
     ),
   });
-  return createMachine({
-    context: {},
-    on: { spoil: { actions: assign({ helper: () => () => {} }) } },
-    initial: "new",
-    states: {
-      new: { on: { go: "open" } },
-      open: {
-        invoke: [{
-          src: fromPromise(({ input }: any) =>
-            new Promise<void>((resolve) => at(input, resolve))
-          ),
-          input: ({ event }: any) => event.promise,
-          onDone: end("promise"),
-        }, {
-          src: fromCallback(({ input, sendBack }: any) =>
-            at(input, () => sendBack({ type: "ring" }))
-          ),
-          input: ({ event }: any) => event.callback,
-        }, {
-          src: fromCallback(({ input, sendBack }: any) =>
-            at(input, () => {
-              for (let n = 0; n < FLOOD; n++) sendBack({ type: "noise" });
-            })
-          ),
-          input: ({ event }: any) => event.flood,
-        }],
-        after: { deadline: end("timer") },
-        on: {
-          ring: end("callback"),
-          "rookery.presence": {
-            guard: ({ event }: any) => event.present.length === 0,
-            ...end("absence"),
+  return createMachine(
+    {
+      context: {},
+      on: { spoil: { actions: assign({ helper: () => () => {} }) } },
+      initial: "new",
+      states: {
+        new: { on: { go: "open" } },
+        open: {
+          invoke: [{
+            src: fromPromise(({ input }: any) =>
+              new Promise<void>((resolve) => at(input, resolve))
+            ),
+            input: ({ event }: any) => event.promise,
+            onDone: end("promise"),
+          }, {
+            src: fromCallback(({ input, sendBack }: any) =>
+              at(input, () => sendBack({ type: "ring" }))
+            ),
+            input: ({ event }: any) => event.callback,
+          }, {
+            src: fromCallback(({ input, sendBack }: any) =>
+              at(input, () => {
+                for (let n = 0; n < FLOOD; n++) sendBack({ type: "noise" });
+              })
+            ),
+            input: ({ event }: any) => event.flood,
+          }],
+          after: { deadline: end("timer") },
+          on: {
+            ring: end("callback"),
+            "rookery.presence": {
+              guard: ({ event }: any) => event.present.length === 0,
+              ...end("absence"),
+            },
           },
         },
+        over: {},
       },
-      over: {},
     },
-  }, { delays: { deadline: ({ event }) => event.timer - clock.nowMs() } });
+    { delays: { deadline: ({ event }) => event.timer - clock.nowMs() } },
+  );
 }
 
 async function causesOf(

@@ -47,11 +47,14 @@ function machineWith(state: object): any {
   const work = fromPromise(({ input: context }) =>
     Promise.resolve({ context }).then(write)
   );
-  return createMachine({
-    context,
-    initial: "idle",
-    states: { idle: { on: { go: "busy" } }, busy: state },
-  }, { actors: { child, work } });
+  return createMachine(
+    {
+      context,
+      initial: "idle",
+      states: { idle: { on: { go: "busy" } }, busy: state },
+    },
+    { actors: { child, work } },
+  );
 }
 
 for (const kind of kinds) {
@@ -68,13 +71,16 @@ for (const kind of kinds) {
       context,
       on: { try: { actions: assign(tryAll) } },
     });
-    const machine = createMachine({
-      context,
-      invoke: { id: "child", src: "child" },
-      on: {
-        try: { actions: [assign(tryAll), sendTo("child", { type: "try" })] },
+    const machine = createMachine(
+      {
+        context,
+        invoke: { id: "child", src: "child" },
+        on: {
+          try: { actions: [assign(tryAll), sendTo("child", { type: "try" })] },
+        },
       },
-    }, { actors: { child } });
+      { actors: { child } },
+    );
     await using all = new Nodes();
     const settings = withStore();
     for (const expected of [3, 6]) {

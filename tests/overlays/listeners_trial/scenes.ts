@@ -129,10 +129,12 @@ async function publisherExits(lan: Lan) {
   if (below(2)) listen(publisher, "price");
   const ageMs = pick([0, below(250), meetMs]);
   if (ageMs > 0) await wait(ageMs);
-  const [count, bytes] = pick([[1, 10], [20, 100], [1 + below(1_000), 100], [
-    1,
-    below(200_000),
-  ]]);
+  const [count, bytes] = pick([
+    [1, 10],
+    [20, 100],
+    [1 + below(1_000), 100],
+    [1, below(200_000)],
+  ]);
   const text = "x".repeat(bytes);
   for (const n of range(count)) bus.publish({ type: "price", n, text });
   run.exit();

@@ -124,15 +124,18 @@ function pair(sim: Simulation, limits: Partial<PeerSocketOptions> = {}) {
   );
   let first: ReturnType<typeof startSocket> | undefined;
   let claimed: AcceptedSocket | undefined;
-  const socket = sim.host(a).tcp.connect({ host: b, port }, {
-    opened() {
-      claimed = new AcceptedSocket(socket);
-      first = startSocket(sim, a, { accepted: claimed }, limits);
+  const socket = sim.host(a).tcp.connect(
+    { host: b, port },
+    {
+      opened() {
+        claimed = new AcceptedSocket(socket);
+        first = startSocket(sim, a, { accepted: claimed }, limits);
+      },
+      received: (bytes) => claimed?.owner?.received(bytes),
+      drained: () => claimed?.owner?.drained(),
+      closed: (failure) => claimed?.owner?.closed(failure),
     },
-    received: (bytes) => claimed?.owner?.received(bytes),
-    drained: () => claimed?.owner?.drained(),
-    closed: (failure) => claimed?.owner?.closed(failure),
-  });
+  );
   sim.advance(100);
   assert.ok(first && accepted);
   for (const [one, peer] of [[first, "b@h"], [accepted, "a@h"]] as const) {
@@ -259,15 +262,18 @@ function writtenTo(sim: Simulation) {
   };
   const host = "10.0.0.2";
   let own!: ReturnType<typeof startSocket>;
-  const listener = sim.host(host).tcp.listen({ address: "0.0.0.0", port }, {
-    listening() {},
-    failed() {},
-    accepted(socket) {
-      const accepted = new AcceptedSocket(socket);
-      own = startSocket(sim, host, { accepted }, { messaging });
-      return accepted.owner;
+  const listener = sim.host(host).tcp.listen(
+    { address: "0.0.0.0", port },
+    {
+      listening() {},
+      failed() {},
+      accepted(socket) {
+        const accepted = new AcceptedSocket(socket);
+        own = startSocket(sim, host, { accepted }, { messaging });
+        return accepted.owner;
+      },
     },
-  });
+  );
   const peer = sim.host("10.0.0.1").tcp.connect(
     { host, port },
     { opened() {}, received() {}, drained() {}, closed() {} },

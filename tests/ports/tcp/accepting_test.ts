@@ -6,11 +6,14 @@ import { watchAccepting } from "../../../src/ports/tcp/accepting.ts";
 
 Deno.test("a listener of a busy process stays open", async () => {
   const listening = Promise.withResolvers<unknown>();
-  const listener = httpNetwork.listen({ address: "127.0.0.1", port: 0 }, {
-    listening: listening.resolve,
-    failed: listening.reject,
-    respond: () => Promise.resolve(new Response()),
-  });
+  const listener = httpNetwork.listen(
+    { address: "127.0.0.1", port: 0 },
+    {
+      listening: listening.resolve,
+      failed: listening.reject,
+      respond: () => Promise.resolve(new Response()),
+    },
+  );
   await listening.promise;
   // A probe counts only once this host has reached itself.
   for (let turn = 0; turn < 3; turn++) {

@@ -102,10 +102,10 @@ const CONNECTING_CASES: readonly TcpCase[] = [
       await bench.waitFor(second, "failed listen address_in_use");
       const everywhere = bench.listen({ port, address: "0.0.0.0" });
       await bench.waitFor(everywhere, "failed listen address_in_use");
-      assert.deepEqual([second.events.length, everywhere.events.length], [
-        1,
-        1,
-      ]);
+      assert.deepEqual(
+        [second.events.length, everywhere.events.length],
+        [1, 1],
+      );
       assert(
         second.failures[0]!.message.startsWith(
           `Cannot listen on ${bench.address}:${port}`,
@@ -187,12 +187,15 @@ const CONNECTING_CASES: readonly TcpCase[] = [
   {
     name: "a connection that the listener refuses is closed",
     async run(bench) {
-      const listening = await bench.listening({}, {
-        takes(socket) {
-          socket.write(bytes("no"));
-          return false;
+      const listening = await bench.listening(
+        {},
+        {
+          takes(socket) {
+            socket.write(bytes("no"));
+            return false;
+          },
         },
-      });
+      );
       const client = bench.connect({ port: listening.local.port });
       await bench.waitFor(client, "closed");
       assert.equal(text(client), "no");
@@ -202,9 +205,10 @@ const CONNECTING_CASES: readonly TcpCase[] = [
   {
     name: "a connection may be closed within accepted and opened",
     async run(bench) {
-      const listening = await bench.listening({}, {
-        onEvent: ({ socket }) => socket.close(),
-      });
+      const listening = await bench.listening(
+        {},
+        { onEvent: ({ socket }) => socket.close() },
+      );
       const { port } = listening.local;
       const client = bench.connect({ port });
       await bench.waitFor(client, "closed");
@@ -239,11 +243,14 @@ const CONNECTING_CASES: readonly TcpCase[] = [
   {
     name: "a hundred connections work side by side",
     async run(bench) {
-      const listening = await bench.listening({}, {
-        onEvent({ socket, chunks }, what) {
-          if (what === "received") socket.write(chunks.at(-1)!);
+      const listening = await bench.listening(
+        {},
+        {
+          onEvent({ socket, chunks }, what) {
+            if (what === "received") socket.write(chunks.at(-1)!);
+          },
         },
-      });
+      );
       const { port } = listening.local;
       const clients = Array.from(
         { length: 100 },
@@ -396,11 +403,14 @@ const BYTES_CASES: readonly TcpCase[] = [
     name:
       "a socket that pauses within received gets at most a read or two more",
     async run(bench) {
-      const listening = await bench.listening({}, {
-        onEvent({ socket }, what) {
-          if (what === "received") socket.pause();
+      const listening = await bench.listening(
+        {},
+        {
+          onEvent({ socket }, what) {
+            if (what === "received") socket.pause();
+          },
         },
-      });
+      );
       const client = bench.connect({ port: listening.local.port });
       client.socket.write(new Uint8Array(TOO_MUCH));
       await bench.until(() => (listening.accepted[0]?.bytesReceived ?? 0) > 0);
@@ -508,11 +518,14 @@ const ENDING_CASES: readonly TcpCase[] = [
   {
     name: "a socket closed by its own received handler gets no further events",
     async run(bench) {
-      const listening = await bench.listening({}, {
-        onEvent({ socket }, what) {
-          if (what === "received") socket.close();
+      const listening = await bench.listening(
+        {},
+        {
+          onEvent({ socket }, what) {
+            if (what === "received") socket.close();
+          },
         },
-      });
+      );
       const client = bench.connect({ port: listening.local.port });
       client.socket.write(new Uint8Array(1_000_000));
       await bench.waitFor(client, "closed");

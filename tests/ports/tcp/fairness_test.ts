@@ -33,15 +33,18 @@ Deno.test("a connection reads only its share of a turn, however fast its peer se
   });
   let bytesThisTurn = 0;
   let most = 0;
-  const listening = await bench.listening({}, {
-    onEvent({ socket, chunks }, what) {
-      if (what === "accepted") socket.pause();
-      if (what !== "received") return;
-      if (bytesThisTurn === 0) setImmediate(() => bytesThisTurn = 0);
-      bytesThisTurn += chunks.at(-1)!.length;
-      most = Math.max(most, bytesThisTurn);
+  const listening = await bench.listening(
+    {},
+    {
+      onEvent({ socket, chunks }, what) {
+        if (what === "accepted") socket.pause();
+        if (what !== "received") return;
+        if (bytesThisTurn === 0) setImmediate(() => bytesThisTurn = 0);
+        bytesThisTurn += chunks.at(-1)!.length;
+        most = Math.max(most, bytesThisTurn);
+      },
     },
-  });
+  );
   const client = bench.connect({ port: listening.local.port });
   const flood = 20_000_000;
   client.socket.write(new Uint8Array(flood));

@@ -56,9 +56,9 @@ Deno.test("TCP and its imports need --allow-net and nothing else", async () => {
 
 Deno.test("a connection that Deno doesn't permit fails without an exception", async () => {
   const [listening, address, name] = await run("--allow-net=192.0.2.1");
-  assert.deepEqual([listening, address], [
-    "listen permission_denied true",
-    "connect permission_denied",
-  ]);
+  assert.deepEqual(
+    [listening, address],
+    ["listen permission_denied true", "connect permission_denied"],
+  );
   assert.match(name!, /^(?:resolve|connect) permission_denied$/);
 });

@@ -277,10 +277,11 @@ for (const side of ["client", "server"]) {
   tlsTest(
     `a paused ${side} makes its sender wait, and then gets all bytes and the end`,
     async (bench, { ca, server }) => {
-      const { listening, client } = await connectOverTls(bench, {
-        ...server,
-        verify: "peer",
-      }, { ca, verify: "peer" });
+      const { listening, client } = await connectOverTls(
+        bench,
+        { ...server, verify: "peer" },
+        { ca, verify: "peer" },
+      );
       await bench.until(() => listening.accepted.length > 0);
       const peer = listening.accepted[0]!;
       const [reader, sender] = side === "client"
@@ -307,10 +308,11 @@ for (const side of ["client", "server"]) {
 tlsTest(
   "small writes don't wait for the peer's delayed acknowledgement",
   async (bench, { ca, server }) => {
-    const { listening, client } = await connectOverTls(bench, {
-      ...server,
-      verify: "peer",
-    }, { ca, verify: "peer" });
+    const { listening, client } = await connectOverTls(
+      bench,
+      { ...server, verify: "peer" },
+      { ca, verify: "peer" },
+    );
     await bench.until(() => listening.accepted.length > 0);
     const peer = listening.accepted[0]!;
     for (const [from, to] of [[client, peer], [peer, client]] as const) {

@@ -49,9 +49,12 @@ Deno.test("each platform error has one meaning for each operation", () => {
 });
 
 Deno.test("on Windows, a denied port is in use", () => {
-  const failure = networkFailure("bind", "port", { code: "EACCES" }, {
-    system: "win32",
-  });
+  const failure = networkFailure(
+    "bind",
+    "port",
+    { code: "EACCES" },
+    { system: "win32" },
+  );
   assert.equal(failure.code, "address_in_use");
 });
 
@@ -103,9 +106,12 @@ Deno.test("only Deno can't set the TTL of IPv6 multicast", () => {
 
 Deno.test("a send that a firewall refuses names the firewall, and no flag of Deno", () => {
   const code = "Deno" in globalThis ? "UNKNOWN" : "EPERM";
-  const failure = networkFailure("send", "to a group", { code }, {
-    system: "linux",
-  });
+  const failure = networkFailure(
+    "send",
+    "to a group",
+    { code },
+    { system: "linux" },
+  );
   for (
     const text of [failure.message, failure.advice ?? adviceFor(failure.code)]
   ) {

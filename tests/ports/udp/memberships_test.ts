@@ -16,19 +16,22 @@ function joined(setting?: string, { mayList = true, startMs = 0 } = {}) {
       subnet: `${address}/24`,
     }));
   const held = new Set<string>(), left: string[] = [], doubts: string[] = [];
-  const memberships = new Memberships({
-    clock,
-    absenceMs: 40,
-    interfaces: () => mayList ? interfaces() : undefined,
-    isOwn: (address) => Object.values(host).includes(address),
-    join: (on) => !held.has(on) && !!held.add(on),
-    leave(on) {
-      held.delete(on);
-      left.push(`${on} at ${clock.nowMs()}`);
+  const memberships = new Memberships(
+    {
+      clock,
+      absenceMs: 40,
+      interfaces: () => mayList ? interfaces() : undefined,
+      isOwn: (address) => Object.values(host).includes(address),
+      join: (on) => !held.has(on) && !!held.add(on),
+      leave(on) {
+        held.delete(on);
+        left.push(`${on} at ${clock.nowMs()}`);
+      },
+      checked() {},
+      doubted: (message) => doubts.push(message),
     },
-    checked() {},
-    doubted: (message) => doubts.push(message),
-  }, { groups: ["239.1.2.3"], ttl: 1, ...interfaceOptions(setting) });
+    { groups: ["239.1.2.3"], ttl: 1, ...interfaceOptions(setting) },
+  );
   memberships.join();
   const hear = (seconds: number, ...senders: string[]) => {
     for (let second = 0; second < seconds; second++) {

@@ -59,28 +59,31 @@ function ledger(cluster: Cluster): AnyStateMachine {
   );
   const refuse = answer(() => assert.fail("declined"));
   const on = { buy: postpone, crash: postpone, tick: postpone, tock: postpone };
-  return machineOf({
-    context: { log: [], callers: {} },
-    invoke: { id: "clerk", src: "clerk" },
-    initial: "idle",
-    on: {
-      order: { actions: [note("forwarded"), forwardTo("clerk")] },
-      delivered: { actions: note("delivered") },
-      call: { actions: [note("called"), keep, ...timers] },
-    },
-    states: {
-      idle: {
-        on: {
-          buy: { target: "busy", actions: [note("bought"), reply(own)] },
-          crash: { target: "busy", actions: [note("refused"), refuse] },
-          tick: { target: "cooling", actions: note("tick") },
-          tock: { actions: [note("tock"), reply(own, { to })] },
-        },
+  return machineOf(
+    {
+      context: { log: [], callers: {} },
+      invoke: { id: "clerk", src: "clerk" },
+      initial: "idle",
+      on: {
+        order: { actions: [note("forwarded"), forwardTo("clerk")] },
+        delivered: { actions: note("delivered") },
+        call: { actions: [note("called"), keep, ...timers] },
       },
-      busy: { invoke: { src: "work", onDone: "idle" }, on },
-      cooling: { after: { 50: "idle" }, on },
+      states: {
+        idle: {
+          on: {
+            buy: { target: "busy", actions: [note("bought"), reply(own)] },
+            crash: { target: "busy", actions: [note("refused"), refuse] },
+            tick: { target: "cooling", actions: note("tick") },
+            tock: { actions: [note("tock"), reply(own, { to })] },
+          },
+        },
+        busy: { invoke: { src: "work", onDone: "idle" }, on },
+        cooling: { after: { 50: "idle" }, on },
+      },
     },
-  }, { clerk, work: cluster.work(120) });
+    { clerk, work: cluster.work(120) },
+  );
 }
 
 export async function playPages(seed: number, kind: Kind): Promise<void> {

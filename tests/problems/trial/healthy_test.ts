@@ -97,9 +97,13 @@ healthy({
     watch,
   ) {
     const a = await s.start(A, durable());
-    const queues = [[20_000, { concurrency: 2 }], [1, {
-      rate: { count: 1, perMs: 3_600_000 },
-    }], [800_000, { concurrency: 1, timeoutMs: 900_000 }]] as const;
+    const queues = [
+      [20_000, { concurrency: 2 }],
+      [1, {
+        rate: { count: 1, perMs: 3_600_000 },
+      }],
+      [800_000, { concurrency: 1, timeoutMs: 900_000 }],
+    ] as const;
     for (const [n, [ms, charge]] of queues.entries()) {
       a.host(`order${n}`, order(fromPromise(() => s.pause(ms))), {
         work: { charge },

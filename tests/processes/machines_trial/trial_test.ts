@@ -120,10 +120,11 @@ scenario("a rejected promise from any function is reported", async (seed) => {
 scenario("a finite chain of sendTo runs to its end", async (seed) => {
   const pick = picker(`size ${seed}`), scale = isLong ? 1_000 : 10;
   // The events of the first round, and those that follow one by one.
-  const [burst, rest] = pick<[number, number]>([1, 99 * scale], [
-    2 * scale,
-    110 * scale,
-  ], [110 * scale, 0]);
+  const [burst, rest] = pick<[number, number]>(
+    [1, 99 * scale],
+    [2 * scale, 110 * scale],
+    [110 * scale, 0],
+  );
   let rounds = 0;
   const width = (): number => rounds++ ? Number(rounds <= rest + 1) : burst;
   await using all = await started();

@@ -27,10 +27,10 @@ Deno.test("a request with a signal gets its reply, unless the signal aborts firs
   const options = { signal, timeoutMs: 60_000 };
   assert.equal(await actor.ask({ type: "get" }, options), 0);
   const asking = node.actor("jobs")
-    .ask({ type: "square", n: 1 }, {
-      signal: AbortSignal.timeout(1),
-      timeoutMs: 60_000,
-    });
+    .ask(
+      { type: "square", n: 1 },
+      { signal: AbortSignal.timeout(1), timeoutMs: 60_000 },
+    );
   await assert.rejects(asking, { name: "TimeoutError" });
 });
 

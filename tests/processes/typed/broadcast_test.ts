@@ -137,10 +137,10 @@ Deno.test("a program waits for members and for nodes, until a time, a signal or 
   const late = await failure(
     waitForMembers(b.group("room"), 2, { timeoutMs: 300 }),
   );
-  assert.deepEqual([late.code, late.message], [
-    "timeout",
-    "Waited 300 ms for 2 members in the group room, and found 1",
-  ]);
+  assert.deepEqual(
+    [late.code, late.message],
+    ["timeout", "Waited 300 ms for 2 members in the group room, and found 1"],
+  );
   members(b, ["bob"]);
   assert.deepEqual((await settle(two)).map(({ name }) => name), ["ann", "bob"]);
 

@@ -11,10 +11,10 @@ Deno.test("the error of a repeated request gives its time in whole milliseconds"
   const silent = fromCallback<Work>(() => {});
   b.spawn("slow", silent, { groups: ["jobs"] });
   await pass(100);
-  const asked = a.group("jobs").ask({ type: "work" }, {
-    retries: 1,
-    timeoutMs: 3_000.25,
-  });
+  const asked = a.group("jobs").ask(
+    { type: "work" },
+    { retries: 1, timeoutMs: 3_000.25 },
+  );
   asked.catch(() => {});
   await pass(100);
   a.spawn("slow", silent, { groups: ["jobs"] });

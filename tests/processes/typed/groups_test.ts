@@ -80,10 +80,10 @@ Deno.test("a member takes requests again once its node is reconnected", async ()
   const far = slow(b);
   await pass(100);
   const jobs = a.group("jobs");
-  const repeated = jobs.ask({ type: "work" }, {
-    retries: 1,
-    timeoutMs: 600_000,
-  });
+  const repeated = jobs.ask(
+    { type: "work" },
+    { retries: 1, timeoutMs: 600_000 },
+  );
   await pass(100);
   far.waiting.length = 0;
   sim.network.partition([["10.0.0.1"], ["10.0.0.2"]]);

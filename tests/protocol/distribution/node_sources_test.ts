@@ -66,10 +66,11 @@ Deno.test("places have libcluster's defaults, and duplicates count once", () => 
 
 Deno.test("a place is listed in one way", () => {
   for (
-    const place of [{}, { dns: "a.svc", srv: "a.svc" }, {
-      kubernetes: "app=a",
-      mode: "hostname",
-    }]
+    const place of [
+      {},
+      { dns: "a.svc", srv: "a.svc" },
+      { kubernetes: "app=a", mode: "hostname" },
+    ]
   ) {
     assert.throws(
       () => resolveDistribution({ cookie: "c", connect: [place] }),

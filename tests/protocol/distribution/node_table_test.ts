@@ -7,10 +7,10 @@ Deno.test("a name is claimed until the last connection that claims it is gone", 
   nodes.claim("two", "a@h");
   nodes.claim("two", "b@h");
   nodes.claim("two", "a@h");
-  assert.deepEqual([nodes.isClaimed("a@h"), nodes.isClaimed("b@h")], [
-    true,
-    false,
-  ]);
+  assert.deepEqual(
+    [nodes.isClaimed("a@h"), nodes.isClaimed("b@h")],
+    [true, false],
+  );
   nodes.settle("one");
   nodes.settle("one");
   assert(nodes.isClaimed("a@h"));

@@ -164,10 +164,10 @@ Deno.test("subscribing a second time brings no gap", () => {
 
 Deno.test("events between the end of a listener and the goodbye count, unless it ended long before", () => {
   for (
-    const [ms, expected] of [[graceMs - 1, "gap"], [
-      graceMs,
-      "inherited",
-    ]] as const
+    const [ms, expected] of [
+      [graceMs - 1, "gap"],
+      [graceMs, "inherited"],
+    ] as const
   ) {
     const { start, publish, wait } = publisher();
     const first = start("a");

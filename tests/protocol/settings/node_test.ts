@@ -343,13 +343,16 @@ Deno.test("any value is accepted as settings or refused with a SettingsError", a
     withNullPrototype: true,
     withSparseArray: true,
   });
-  const keyed = fc.record({
-    name: anything,
-    topologies: fc.dictionary(
-      fc.string(),
-      fc.record({ port: anything, secret: anything }, { requiredKeys: [] }),
-    ),
-  }, { requiredKeys: [] });
+  const keyed = fc.record(
+    {
+      name: anything,
+      topologies: fc.dictionary(
+        fc.string(),
+        fc.record({ port: anything, secret: anything }, { requiredKeys: [] }),
+      ),
+    },
+    { requiredKeys: [] },
+  );
   await fc.assert(
     fc.property(fc.oneof(anything, fc.jsonValue(), keyed), (given) => {
       try {

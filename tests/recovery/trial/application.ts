@@ -96,36 +96,39 @@ function relay(
 }
 
 function job(work: AnyActorLogic): AnyStateMachine {
-  return createMachine({
-    context: { id: "", to: ["", ""] },
-    initial: "new",
-    states: {
-      new: {
-        on: {
-          hop: {
-            target: "busy",
-            actions: assign(({ event }) => ({
-              id: event.id,
-              to: event.route[0],
-            })),
+  return createMachine(
+    {
+      context: { id: "", to: ["", ""] },
+      initial: "new",
+      states: {
+        new: {
+          on: {
+            hop: {
+              target: "busy",
+              actions: assign(({ event }) => ({
+                id: event.id,
+                to: event.route[0],
+              })),
+            },
           },
         },
-      },
-      busy: {
-        invoke: {
-          src: "work",
-          onDone: {
-            target: "done",
-            actions: sendTo(
-              ({ context: { to } }) => refTo(to[0]!, to[1]!),
-              ({ context: { id } }) => ({ type: "hop", id }),
-            ),
+        busy: {
+          invoke: {
+            src: "work",
+            onDone: {
+              target: "done",
+              actions: sendTo(
+                ({ context: { to } }) => refTo(to[0]!, to[1]!),
+                ({ context: { id } }) => ({ type: "hop", id }),
+              ),
+            },
           },
         },
+        done: { type: "final" },
       },
-      done: { type: "final" },
     },
-  }, { actors: { work } });
+    { actors: { work } },
+  );
 }
 
 export function hostSite(

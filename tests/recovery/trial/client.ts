@@ -16,14 +16,18 @@ export interface Tab {
 }
 
 function apiOf({ node, clock }: Life) {
-  return serve(node as unknown as Node<{ sink0: ByKey<AnyStateMachine> }>, {
-    sink0: {
-      events: ["hop"],
-      authorize: () => true,
-      view: { snapshot: ({ context }) => ({ count: context.ids.length }) },
+  return serve(
+    node as unknown as Node<{ sink0: ByKey<AnyStateMachine> }>,
+    {
+      sink0: {
+        events: ["hop"],
+        authorize: () => true,
+        view: { snapshot: ({ context }) => ({ count: context.ids.length }) },
+      },
+      // The client gets these failures too.
     },
-    // The client gets these failures too.
-  }, { clock, onError: () => {} });
+    { clock, onError: () => {} },
+  );
 }
 
 type Api = ReturnType<typeof apiOf>;
@@ -46,9 +50,10 @@ export function openTab(cluster: Cluster): Tab {
   client.actor("sink0", "seen").subscribe(() => cluster.beat("client"));
   return {
     ask: () =>
-      client.actor("sink0", "tab").ask({ type: "hop", id: "" }, {
-        timeoutMs: 10_000,
-      }),
+      client.actor("sink0", "tab").ask(
+        { type: "hop", id: "" },
+        { timeoutMs: 10_000 },
+      ),
     close: () => client.close(),
   };
 }

@@ -91,15 +91,20 @@ export class Cluster {
       symmetric_key: secret,
       multicast: { ip: "239.255.1.1" },
     };
-    const node = await sim.settle(startNode({
-      name: `box@${ip}`,
-      topologies: {},
-      warnings: false,
-      distribution: { cookie: secret, connect },
-      ...site !== undefined &&
-        { durable: { store: this.#storeOf(site, clock, ended.signal) } },
-      ...isOnBus && { overlays: { bus } },
-    }, { ...host, clock }));
+    const node = await sim.settle(
+      startNode(
+        {
+          name: `box@${ip}`,
+          topologies: {},
+          warnings: false,
+          distribution: { cookie: secret, connect },
+          ...site !== undefined &&
+            { durable: { store: this.#storeOf(site, clock, ended.signal) } },
+          ...isOnBus && { overlays: { bus } },
+        },
+        { ...host, clock },
+      ),
+    );
     box.life = { node, clock, ended, feeds: 0 };
     node.events.subscribe((event) => {
       if (event.type === "message_dropped") this.dropped += event.count;

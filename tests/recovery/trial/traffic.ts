@@ -72,9 +72,11 @@ export class Traffic {
     }
     if (plan.extras.includes("schedule")) {
       await sim.settle(
-        ticker.schedule("often", { cron: "*/10 * * * * *" }, {
-          type: "occurrence",
-        }),
+        ticker.schedule(
+          "often",
+          { cron: "*/10 * * * * *" },
+          { type: "occurrence" },
+        ),
       );
     }
     if (plan.extras.includes("client")) this.#tab = openTab(this.#cluster);

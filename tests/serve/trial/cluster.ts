@@ -90,10 +90,12 @@ function roomOf({ isDurable, isExotic, clock }: Trial) {
       if (cards.length < 12) cards.splice(random(cards.length + 1), 0, added);
     } else if (part > 1) {
       next.doc = edited(context.doc, random, isInPlace, fresh);
-    } else {next.ballast = [
+    } else {
+      next.ballast = [
         { line: `new ${rev}` },
         ...context.ballast.slice(0, -1),
-      ];}
+      ];
+    }
     return noted(next);
   });
   const machine = createMachine({

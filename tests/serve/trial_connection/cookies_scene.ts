@@ -44,9 +44,11 @@ export async function cookies(world: World): Promise<void> {
     await edit();
     if (trouble === "other user") user = `user${turn}`;
     else if (trouble === "expiry") expiry = 0;
-    else {hooks.authorize = () =>
+    else {
+      hooks.authorize = () =>
         pick(true, true, false) &&
-        Promise.reject(new Error("The database is down"));}
+        Promise.reject(new Error("The database is down"));
+    }
     await edit();
     page.isOffline = false;
     await pass(between(100, trouble === "expiry" ? 90_000 : 20_000));

@@ -198,13 +198,15 @@ export async function tokens(world: World): Promise<void> {
     rooms = [page.watch("room-1")];
   const stop = every(between(1_500, 3_000), () => {
     if (between(1, 8) === 1) rooms.push(page.watch(`other${rooms.length}-0`));
-    else {for (let n = pick(1, 1, 3); n > 0; n--) {
+    else {
+      for (let n = pick(1, 1, 3); n > 0; n--) {
         page.call(
           pick("ask", "send"),
           "room-1",
           between(1, 25) === 1 ? { needs: "nobody" } : {},
         );
-      }}
+      }
+    }
   });
   await pass(100_000), stop();
   // A script can't see that a cookie has changed.

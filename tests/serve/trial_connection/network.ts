@@ -209,8 +209,10 @@ export function networkOf({ clock, now, sleep, check }: Trial) {
           const data = sent.toWellFormed?.() ?? sent,
             bytes = data.byteLength ?? encoder.encode(data).length;
           if (end.readyState === 1) {
-            pipes[at]!.carry(bytes + 4, () =>
-              fire(ends[1 - at], "message", { data }));
+            pipes[at]!.carry(
+              bytes + 4,
+              () => fire(ends[1 - at], "message", { data }),
+            );
           }
         };
         end.close = (code = 1005) =>

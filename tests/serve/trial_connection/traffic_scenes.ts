@@ -61,9 +61,10 @@ export async function views(world: World): Promise<void> {
       (await sim.settle<any>(node.actor("board", key).snapshot())).context
         .hidden,
     once = await hidden() + 1;
-  const asked = big.actor.ask({ type: "hide" }, {
-    timeoutMs: 2 * page.latencyMs + between(30, 200),
-  }).catch(async ({ id }: any) => {
+  const asked = big.actor.ask(
+    { type: "hide" },
+    { timeoutMs: 2 * page.latencyMs + between(30, 200) },
+  ).catch(async ({ id }: any) => {
     await big.actor.send({ type: "edit" });
     await big.actor.ask({ type: "hide" }, { id });
   });
@@ -311,8 +312,10 @@ export async function slow(world: World): Promise<void> {
     text = notesOf(count === 1 ? between(85, 120) : 25, 0);
   const paste = () =>
     succeeds(
-      ...Array.from({ length: count }, () =>
-        page.call("send", "small-0", { text })),
+      ...Array.from(
+        { length: count },
+        () => page.call("send", "small-0", { text }),
+      ),
     );
   const { sockets } = page;
   await carries(

@@ -91,9 +91,10 @@ export function ledger(
         on: {
           shut: {
             target: "shut",
-            actions: raise({ type: "reopen" }, {
-              delay: ({ event }: any) => event.ms,
-            }),
+            actions: raise(
+              { type: "reopen" },
+              { delay: ({ event }: any) => event.ms },
+            ),
           },
           both: {
             target: "resting",
@@ -233,9 +234,10 @@ export function ledger(
           boom: { actions: fail },
           shut: {
             target: "shut",
-            actions: raise({ type: "reopen" }, {
-              delay: ({ event }: any) => event.ms,
-            }),
+            actions: raise(
+              { type: "reopen" },
+              { delay: ({ event }: any) => event.ms },
+            ),
           },
         },
       },

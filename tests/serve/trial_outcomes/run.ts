@@ -115,14 +115,16 @@ export async function runTrial(kind: string, seed: number): Promise<string[]> {
         }),
         max = postponedMax ? { postponedMax } : {};
       if (isNamed) node.spawn("ledger", machine, max);
-      else {node.host("ledger", machine, {
+      else {
+        node.host("ledger", machine, {
           ...max,
           ...kind === "keyed"
             ? { store: false }
             : kind === "saved"
             ? { store: { everyMs: 500 }, ...idleMs && { idleMs } }
             : {},
-        });}
+        });
+      }
     }
     const replies = Object.fromEntries(
       types.filter((type) => type !== "quiet").map((

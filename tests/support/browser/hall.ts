@@ -59,9 +59,10 @@ const parcel = setup({
   actors: {
     labels: fromOverlay(hall, ["label.printed"]),
     print: fromPromise<string, string>(({ input: id, self }) =>
-      nodeOf<Callees>(self).actor("printer").ask({ type: "print", id }, {
-        timeoutMs: patienceMs,
-      })
+      nodeOf<Callees>(self).actor("printer").ask(
+        { type: "print", id },
+        { timeoutMs: patienceMs },
+      )
     ),
   },
   guards: {

@@ -133,13 +133,16 @@ export async function startNodeProcess(
 function onPort(port: number): HttpNetwork {
   return {
     listen: (options, handlers) =>
-      httpNetwork.listen({ ...options, port }, {
-        ...handlers,
-        listening(local, fingerprint) {
-          port = local.port;
-          handlers.listening(local, fingerprint);
+      httpNetwork.listen(
+        { ...options, port },
+        {
+          ...handlers,
+          listening(local, fingerprint) {
+            port = local.port;
+            handlers.listening(local, fingerprint);
+          },
         },
-      }),
+      ),
     settled: () => httpNetwork.settled(),
   };
 }

@@ -37,8 +37,8 @@ const lacking = {
 export const oldBrowser: string = `if (globalThis.Iterator) {
   delete ReadableStream.prototype[Symbol.asyncIterator];
   ${
-  Object.entries(lacking).flatMap(([owner, names]) =>
-    names.split(" ").map((name) => `delete ${owner}.${name};`)
-  ).join("")
-}
+    Object.entries(lacking).flatMap(([owner, names]) =>
+      names.split(" ").map((name) => `delete ${owner}.${name};`)
+    ).join("")
+  }
 }`;

@@ -25,13 +25,17 @@ node.host("counter", counter, { store: false });
 
 /** Returns a function that stops it. */
 function startReplica(port: number): () => Promise<void> {
-  const api = serve(node, {
-    counter: {
-      events: ["add"],
-      authorize: () => true,
-      view: ({ context }) => context,
+  const api = serve(
+    node,
+    {
+      counter: {
+        events: ["add"],
+        authorize: () => true,
+        view: ({ context }) => context,
+      },
     },
-  }, { upgrade: Deno.upgradeWebSocket, publicSocket: true });
+    { upgrade: Deno.upgradeWebSocket, publicSocket: true },
+  );
   const server = Deno.serve(
     { hostname: "127.0.0.1", port, onListen() {} },
     api,

@@ -18,8 +18,7 @@ const [aPort, bPort, epmdPort] = [7001, 7002, 4369];
 const hosts = { a: "127.0.0.1", b: "127.0.0.2" };
 
 /** The actions of `a`: each kind of message, one after the other. */
-const scenario = (largeBytes: number) =>
-  String.raw`
+const scenario = (largeBytes: number) => String.raw`
   B = 'b@127.0.0.2',
   true = net_kernel:connect_node(B),
   Ask = fun(Request) ->

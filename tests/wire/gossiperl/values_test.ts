@@ -65,10 +65,12 @@ Deno.test("names have 1 to 255 bytes of printable text, ids 1 to 64", () => {
       assert.equal(codeWith(id, bad), "bad_text", JSON.stringify(bad));
     }
     for (
-      const bad of [[0xff, 0xfe], [0xc0, 0x80], [0xed, 0xa0, 0x80], [
-        0xe2,
-        0x82,
-      ]]
+      const bad of [
+        [0xff, 0xfe],
+        [0xc0, 0x80],
+        [0xed, 0xa0, 0x80],
+        [0xe2, 0x82],
+      ]
     ) {
       assert.equal(codeWith(id, new Uint8Array(bad)), "bad_text");
     }

@@ -158,10 +158,13 @@ Deno.test("an error leaves out instances, cycles, requests and credentials in he
     },
   });
   Object.assign(error.response, { error });
-  assert.deepEqual({ ...sent(error) as object }, {
-    authorization: error.authorization,
-    response: { status: 402, headers: { "retry-after": "5" } },
-  });
+  assert.deepEqual(
+    { ...sent(error) as object },
+    {
+      authorization: error.authorization,
+      response: { status: 402, headers: { "retry-after": "5" } },
+    },
+  );
   assert.deepEqual(decodeValue(encodeValue({ request }, { lenient: true })), {
     request,
   });

@@ -19,8 +19,9 @@ const termIndex = "(type, field, term, status, value, since, id)";
 const senderIndex = `(expires, key) WHERE expires = ${NEVER}`;
 
 /** Selects the row of `durable_timed_term` for this row of `durable_term`. */
-const timed = (term: string): string =>
-  `SELECT ${term}.id, ${term}.field, ${term}.term, ${term}.status, ${term}.value, ${term}.type,
+const timed = (
+  term: string,
+): string => `SELECT ${term}.id, ${term}.field, ${term}.term, ${term}.status, ${term}.value, ${term}.type,
     coalesce((SELECT since FROM durable_actor WHERE id = ${term}.id), 0)`;
 
 export const times = {
@@ -39,8 +40,8 @@ export const times = {
         DELETE FROM durable_timed_term WHERE id = OLD.id AND field = OLD.field;
       ELSE
         INSERT INTO durable_timed_term ${
-    timed("NEW")
-  } ON CONFLICT (id, field) DO UPDATE
+          timed("NEW")
+        } ON CONFLICT (id, field) DO UPDATE
           SET term = excluded.term, status = excluded.status, value = excluded.value, since = excluded.since;
       END IF;
       RETURN NULL;
@@ -94,7 +95,7 @@ export const indexes = {
     CREATE INDEX IF NOT EXISTS durable_receipt_sender ON durable_receipt ${senderIndex};
     IF '${TIMES_FILLED}' <> ALL (made) THEN
       INSERT INTO durable_timed_term ${
-    timed("term")
-  } FROM durable_term AS term ON CONFLICT DO NOTHING;
+        timed("term")
+      } FROM durable_term AS term ON CONFLICT DO NOTHING;
     END IF;`,
 };

@@ -39,8 +39,9 @@ export function ExportMenu(
   const isOpen = useSignal(false);
   const root = useRef<HTMLDivElement>(null);
   const entries = entriesOf(exported, chartKey, from);
-  const items =
-    () => [...root.current!.querySelectorAll<HTMLElement>("[role=menuitem]")];
+  const items = () => [
+    ...root.current!.querySelectorAll<HTMLElement>("[role=menuitem]"),
+  ];
 
   useLayoutEffect(() => {
     if (!isOpen.value) return;

@@ -88,8 +88,7 @@ function PeerRow(
         name={node}
         go={id === undefined
           ? undefined
-          : () =>
-            selectWithin(`topology ${topology}`, id)}
+          : () => selectWithin(`topology ${topology}`, id)}
       />
       <StateCell state={state} />
       <td class="number">

@@ -124,9 +124,8 @@ function Nodes(
         />
       )}
       {found.shown.map(({ name, isSelf }) => {
-        const { state = "reachable", words = "" } = known.find((node) =>
-          node.name === name
-        ) ?? {};
+        const { state = "reachable", words = "" } =
+          known.find((node) => node.name === name) ?? {};
         return (
           <button
             type="button"

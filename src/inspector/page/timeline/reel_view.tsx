@@ -66,7 +66,7 @@ export function ReelView(
   const startOf = ({ fromMs }: Bar) => Math.max(fromMs, window.fromMs);
   const hasName = (bar: Bar) =>
     (bar.toMs - startOf(bar)) * scale >
-      bar.name.length * charWidth + barPadding;
+    bar.name.length * charWidth + barPadding;
   const isNamed = ({ track }: Bar) =>
     bars.some((bar) =>
       bar.track === track && bar.toMs === nowMs && hasName(bar)

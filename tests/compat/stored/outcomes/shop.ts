@@ -76,17 +76,20 @@ const expert = createMachine({
   states: { asked: { on: { answer: "done" } }, done: { type: "final" } },
 });
 
-const inquiry = createMachine({
-  initial: "open",
-  states: {
-    open: {
-      invoke: { id: "expert", src: "expert", onDone: "answered" },
-      after: { [10 * minuteMs]: "expired" },
+const inquiry = createMachine(
+  {
+    initial: "open",
+    states: {
+      open: {
+        invoke: { id: "expert", src: "expert", onDone: "answered" },
+        after: { [10 * minuteMs]: "expired" },
+      },
+      answered: {},
+      expired: {},
     },
-    answered: {},
-    expired: {},
   },
-}, { actors: { expert: fromDurable("expert") } });
+  { actors: { expert: fromDurable("expert") } },
+);
 
 type Order = { type: "order"; n: number };
 

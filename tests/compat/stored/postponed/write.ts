@@ -28,10 +28,11 @@ const exposed = {
   authorize: () => true,
   view: () => ({}),
 } as const;
-const api = serve(node, { desk: exposed, savedDesk: exposed }, {
-  batches: true,
-  identify: () => "ada",
-});
+const api = serve(
+  node,
+  { desk: exposed, savedDesk: exposed },
+  { batches: true, identify: () => "ada" },
+);
 const page = connect("http://localhost/api", {
   fetch: (url, init) => api(new Request(url, init)),
 });
@@ -55,10 +56,10 @@ for (const type of ["desk", "savedDesk", "lobby"] as const) {
   await sleep(1_000);
 }
 
-void node.actor("usher", "1").ask({ type: "visit", name: "guest" }, {
-  id: "visit",
-  ...patient,
-});
+void node.actor("usher", "1").ask(
+  { type: "visit", name: "guest" },
+  { id: "visit", ...patient },
+);
 
 const kitchen = node.actor("kitchen", "1");
 for (const dish of ["soup", "salad", "tea", "cake"]) {
@@ -71,9 +72,10 @@ await kitchen.ask({ type: "promise", dish: "cake" });
 const till = node.actor("till", "1");
 await till.ask({ type: "pay" }, { id: "no reply" });
 await till.ask({ type: "buy", receipt: "thanks" }, { id: "short reply" });
-await till.ask({ type: "buy", receipt: "x".repeat(1_100) }, {
-  id: "long reply",
-});
+await till.ask(
+  { type: "buy", receipt: "x".repeat(1_100) },
+  { id: "long reply" },
+);
 
 // An actor with over 1,000 kept ids leaves their replies to the cleaner when it is deleted. The program ends before that runs.
 const closed = node.actor("till", "closed");

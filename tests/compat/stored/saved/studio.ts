@@ -144,8 +144,9 @@ export function serveStudio(
     presence: () => "ada",
     view: () => ({}),
   } as const;
-  return serve(node, { stopped: exposed, killed: exposed }, {
-    batches: true,
-    identify: () => "ada",
-  });
+  return serve(
+    node,
+    { stopped: exposed, killed: exposed },
+    { batches: true, identify: () => "ada" },
+  );
 }

@@ -27,9 +27,10 @@ for (const [at, type] of types.entries()) {
     }
   }
   for (const box of nearBoxes) {
-    await node.actor(box, type).ask({ type: "put", letter: "once" }, {
-      id: "request",
-    });
+    await node.actor(box, type).ask(
+      { type: "put", letter: "once" },
+      { id: "request" },
+    );
   }
   await clerk("deleted").delete();
   await sleep(2_000);

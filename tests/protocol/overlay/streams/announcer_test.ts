@@ -93,9 +93,10 @@ Deno.test("a node's sync gets the later pages, and a confirmation on request; a 
   const node = new LoneNode();
   const a = node.node("a", 1);
   node.streams.setSubscribed("t", true);
-  assert.deepEqual([a.send(sync(0)), a.send(sync(1, true))], [["page to 1"], [
-    "sync to 1",
-  ]]);
+  assert.deepEqual(
+    [a.send(sync(0)), a.send(sync(1, true))],
+    [["page to 1"], ["sync to 1"]],
+  );
   assert.deepEqual(node.client("door", 4).send(sync(0, true)), []);
 });
 

@@ -14,11 +14,10 @@ Deno.test("the end of a subscription drops and reports only its events", () => {
   const a = node.node("a", 1, "t", "u");
   node.publish("t", "u");
   a.unsubscribe("t");
-  assert.deepEqual([node.outcomes(), node.backlog(1), node.sessionsOf("t")], [
-    ["t unsubscribed"],
-    ["u"],
-    [],
-  ]);
+  assert.deepEqual(
+    [node.outcomes(), node.backlog(1), node.sessionsOf("t")],
+    [["t unsubscribed"], ["u"], []],
+  );
 });
 
 Deno.test("a node's goodbye ends its own subscriptions, but the events of its clients wait", () => {
@@ -27,11 +26,10 @@ Deno.test("a node's goodbye ends its own subscriptions, but the events of its cl
   a.subscribeClient("lamp", 11, "t");
   node.publish("t");
   a.leave();
-  assert.deepEqual([node.outcomes(), node.sessionsOf("t"), node.run()], [
-    ["t unsubscribed"],
-    [11],
-    [],
-  ]);
+  assert.deepEqual(
+    [node.outcomes(), node.sessionsOf("t"), node.run()],
+    [["t unsubscribed"], [11], []],
+  );
   node.node("a", 2).subscribeClient("lamp", 12, "t");
   assert.deepEqual(node.backlog(12), ["t"]);
 });
@@ -211,9 +209,10 @@ Deno.test("a session that a client has already is refused", () => {
 Deno.test("subscriptions beyond the limit are refused", () => {
   const node = new LoneNode({ subscriptions_max: 2 });
   node.node("a", 1, "t", "u", "v");
-  assert.deepEqual([node.refused, node.sessionsOf("v")], [[
-    "subscriptions_full",
-  ], []]);
+  assert.deepEqual(
+    [node.refused, node.sessionsOf("v")],
+    [["subscriptions_full"], []],
+  );
 });
 
 Deno.test("a page beyond the memory for pages is refused", () => {

@@ -30,10 +30,10 @@ Deno.test("an event is new if it is later than all of its publisher and type", (
 Deno.test("an envelope and a stream don't both deliver an event", () => {
   const streamed = eventsOf("t")[0]!;
   for (
-    const copies of [[streamed, eventOf(streamed.id)], [
-      eventOf(streamed.id),
-      streamed,
-    ]]
+    const copies of [
+      [streamed, eventOf(streamed.id)],
+      [eventOf(streamed.id), streamed],
+    ]
   ) {
     const duplicates = new Duplicates(new Seen());
     assert.deepEqual(copies.map((event) => duplicates.isNew(event, 0)), [

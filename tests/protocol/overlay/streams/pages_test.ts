@@ -50,10 +50,10 @@ Deno.test("an older version doesn't replace a page that has overtaken it", () =>
   for (const page of [...pages.since(2), older!, first!]) {
     copy.store(page, Infinity);
   }
-  assert.deepEqual([copy.revision, copy.takeChanges().get(2)!.after], [
-    3,
-    new Set("uv"),
-  ]);
+  assert.deepEqual(
+    [copy.revision, copy.takeChanges().get(2)!.after],
+    [3, new Set("uv")],
+  );
 });
 
 Deno.test("a copy advances only up to its first missing page", () => {

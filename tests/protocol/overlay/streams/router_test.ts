@@ -60,9 +60,10 @@ Deno.test("at an exit, frames for nodes take the group if there is one", () => {
   for (const [settings, path] of [[{}, "group"], [unicast, "1"]] as const) {
     const { node, route } = routed(settings);
     node.streams.output.isExiting = true;
-    assert.deepEqual([route(calm), route(ack(us, 4))], [[`ack to ${path}`], [
-      "ack to 4",
-    ]]);
+    assert.deepEqual(
+      [route(calm), route(ack(us, 4))],
+      [[`ack to ${path}`], ["ack to 4"]],
+    );
   }
 });
 
@@ -83,9 +84,10 @@ Deno.test("a pong ends the doubt, and for a second no timeout renews it", () => 
   const { a, route } = routed();
   route(urgent);
   assert.deepEqual(a.send({ kind: "pong", to: us }), []);
-  assert.deepEqual([route(urgent, 999), route(calm, 1_000)], [["ack to 1"], [
-    "ack to 1",
-  ]]);
+  assert.deepEqual(
+    [route(urgent, 999), route(calm, 1_000)],
+    [["ack to 1"], ["ack to 1"]],
+  );
   assert(route(urgent).includes("ack to group"));
 });
 

@@ -130,9 +130,10 @@ Deno.test("a timeout sends a probe, whose pauses grow to a second and shrink wit
   const { sender, stream, add, run } = sending();
   add();
   run();
-  assert.deepEqual([run(29), run(30).map(({ segment }) => segment)], [[], [
-    undefined,
-  ]]);
+  assert.deepEqual(
+    [run(29), run(30).map(({ segment }) => segment)],
+    [[], [undefined]],
+  );
   for (let n = 0; n < 20; n++) run(stream.probeAtMs);
   const nowMs = stream.probeAtMs;
   const { timestampUs } = run(nowMs)[0]!;
