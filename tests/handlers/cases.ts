@@ -67,6 +67,48 @@ export async function keptIn(store: Store): Promise<number> {
 
 test(
   kinds,
+  "a refusal drops all that was enqueued, and the node reports a sendTo after the last step once for each handler",
+  async (cluster) => {
+    const got = { type: "got" };
+    // A script has a letter for each action: step, sendTo, emit, refuse, and throw.
+    const play = async (it: any, { script }: any) => {
+      for (const [at, letter] of [...script].entries()) {
+        if (letter === "s") await it.step(`${at}`, () => {});
+        if (letter === "T") it.enqueue.sendTo(it.self, got);
+        if (letter === "e") it.enqueue.emit(got);
+        if (letter === "r") it.refuse("no");
+        if (letter === "!") throw new Error("After the refusal");
+      }
+    };
+    const { actor } = await alone(
+      cluster,
+      fromHandlers({
+        context: { n: 0 },
+        handlers: { got: ({ context }) => void context.n++ },
+        work: { buy: play, rent: play },
+      }),
+    );
+    const refuse = async (type: string, ...scripts: string[]) => {
+      for (const script of scripts) {
+        const asked = shown(actor.ask({ type, script }));
+        assert.deepEqual(await cluster.settle(asked), { reason: "no" });
+      }
+      await cluster.advance(2_000);
+      return troublesOf(cluster).map((it) =>
+        /handler (\w+) refuses after its steps, which drops its event ..got/
+          .exec(it)?.[1]
+      );
+    };
+    await cluster.settle(actor.ask({ type: "buy", script: "sT" }));
+    assert.deepEqual(await refuse("buy", "Tr", "Tsr", "sTsr", "ser"), []);
+    assert.deepEqual(await refuse("buy", "sTr", "sTsTr"), ["buy"]);
+    assert.deepEqual(await refuse("rent", "seTr!"), ["buy", "rent"]);
+    assert.deepEqual(await cluster.contextOf(actor), { n: 1 });
+  },
+);
+
+test(
+  kinds,
   "handlers take turns, and a snapshot shows nothing of the one that runs",
   async (cluster) => {
     const { actor } = await alone(
