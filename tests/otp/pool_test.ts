@@ -391,3 +391,17 @@ Deno.test("a thousand members come and go, and none is left", () => {
   assert.equal(lifecycle.count - before, 2_000);
   stop();
 });
+
+Deno.test("a pool and a supervisor refuse a machine that lacks an implementation", () => {
+  const child = createMachine({ on: { pay: { actions: "chrage" } } });
+  const parent = createMachine({ invoke: { src: child } });
+  for (const logic of [child, parent]) {
+    assert.throws(() => pool({ logic }), /A pool can't run.*"chrage"/);
+    const children = [{ id: "till", logic }];
+    assert.throws(
+      () => supervisor({ id: "team", strategy: "one_for_one", children }),
+      /till.* can't run.*"chrage"/,
+    );
+  }
+  pool({ logic: child.provide({ actions: { chrage() {} } }) });
+});
