@@ -5,9 +5,14 @@
  */
 import type { Node } from "rookery";
 import { order } from "./durable_machines.ts";
+import { migrating } from "../support/migrations.ts";
 
 export function host(node: Pick<Node, "host">): void {
   node.host("order", order, {
-    migrate: (stored) => ({ ...stored, value: "paid", children: {} }),
+    migrate: migrating((stored) => ({
+      ...stored,
+      value: "paid",
+      children: {},
+    })),
   });
 }

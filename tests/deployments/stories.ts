@@ -282,9 +282,8 @@ export const stories: Record<string, readonly Deployment[]> = {
     [machine({ balance: 500 }, "2"), toCents, visit],
     [machine({}), {}, isRefused("set", /version "2".*option migrate/)],
   ],
-  "it continues the same major version, and one that has no migrate either": [
+  "it continues the same major version": [
     [machine({ points: 0 }, "1.1"), converting((same) => same), buys(10)],
     [machine({ points: 0 }, "1"), {}, buys(20)],
-    [machine({ points: 0 }, "2"), {}, buys(30)],
   ],
 };

@@ -60,7 +60,6 @@ Deno.test("host refuses a migrate that reads the version, and takes those of the
   const careful = [
     (stored: any, version: string) =>
       parseInt(version) > 3 ? assert.fail("unknown") : stored,
-    (stored: any) => "name" in stored.context ? convert(stored) : stored,
     (stored: any, _version: string) => {
       for (let { next } = stored.context; next; next = next.next);
       assert.fail("unknown");
@@ -76,6 +75,30 @@ Deno.test("host refuses a migrate that reads the version, and takes those of the
     }
   }
   for (const migrate of careful) await all.saving(second, { migrate });
-  // A hash shows no order of versions.
-  await all.saving(createMachine({}), { migrate: careless[0] });
+  await assert.rejects(
+    all.saving(createMachine({}), { migrate: careless[0] }),
+    /migrate: must throw.*"1000"/,
+  );
+});
+
+Deno.test("host refuses a migrate without a version, and a later major version without migrate", async () => {
+  await using all = new SavingNodes();
+  for (const own of Object.values(kinds)) {
+    const host = (version?: string, migrate?: unknown) =>
+      all.saving(createMachine({ version } as any), { ...own, migrate });
+    for (const version of [undefined, "1", "2"]) {
+      await assert.rejects(
+        host(version, (stored: any) => stored),
+        /migrate: takes no version/,
+      );
+    }
+    for (const version of ["2", "2.0", "v3", "10.1", "999"]) {
+      await assert.rejects(host(version), /migrate: is needed for version/);
+    }
+  }
+  const others = ["0.9", "1.2", "1000", "2027-01-09", "9f3c2ab", "4410273"];
+  const node: any = await all.saving(createMachine({}));
+  for (const [n, version] of others.entries()) {
+    node.host(`other${n}`, createMachine({ version }));
+  }
 });

@@ -15,6 +15,7 @@ import { eventually } from "../support/eventually.ts";
 import { needs } from "../support/needs.ts";
 import { PostgresServer } from "../support/postgres.ts";
 import { keysUpTo } from "./fleet.ts";
+import { migrating } from "../support/migrations.ts";
 
 async function host(
   store: string,
@@ -93,10 +94,10 @@ async function movesRenamedWork(store: string): Promise<void> {
       ),
       {
         work: { [src]: { rate: { count, perMs: 3_600_000 } } },
-        migrate: (stored) => ({
+        migrate: migrating((stored) => ({
           ...stored,
           children: { it: { ...stored.children.it!, src } },
-        }),
+        })),
       },
     );
   await using older = await deploy("pay", 1);

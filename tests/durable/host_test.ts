@@ -6,6 +6,7 @@ import { createWithin, enqueue } from "../../src/durable/caller/enqueue.ts";
 import type { Batch } from "../../src/durable/format/message.ts";
 import { counter, Fleet } from "./fleet.ts";
 import { minimalStore, type TestNode, World } from "./world.ts";
+import { migrating } from "../support/migrations.ts";
 
 const machine = createMachine({
   id: "m",
@@ -131,7 +132,7 @@ Deno.test("an actor is woken for a timer that migrate sets, and an incomplete ti
   const deploy = (version: string, timer: object) =>
     node.host("counter", createMachine({ ...counter.config, version }), {
       replace: true,
-      migrate: (state) => ({ ...state, timers: [timer as never] }),
+      migrate: migrating((state) => ({ ...state, timers: [timer as never] })),
     });
   deploy("2", { event: { type: "add" } });
   await assert.rejects(sim.settle(actor.snapshot()), /timers\[0\] needs/);

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { reply } from "rookery";
 import { createMachine, fromCallback, fromPromise } from "xstate";
 import { Fleet } from "./fleet.ts";
+import { migrating } from "../support/migrations.ts";
 
 function machineOf(name: string, log: string[], waits = "waiting") {
   const slow = fromPromise(({ signal }) => {
@@ -75,11 +76,11 @@ Deno.test("a replacement runs migrate, and aborts the work that it removes", asy
   const { fleet, node, log } = await running();
   node.host("hot", machineOf("new", log, "renamed"), {
     replace: true,
-    migrate: ({ children: { slow: _, ...children }, ...stored }) => ({
+    migrate: migrating(({ children: { slow: _, ...children }, ...stored }) => ({
       ...stored,
       children,
       value: "over",
-    }),
+    })),
   });
   await fleet.pass(10);
   assert.deepEqual(log, ["stop old", "start new", "abort old"]);

@@ -22,7 +22,8 @@ export function orderOf(version: string, state: string): AnyStateMachine {
 }
 
 /** It also changes the order of the regions, which renames nothing. */
-export function migrate(stored: StoredState): StoredState {
+export function migrate(stored: StoredState, version: string): StoredState {
+  if (Number(version) > 2) throw new Error(`Unknown version ${version}`);
   const { meal, ...others } = stored.value as Record<string, string>;
   const value = { ...others, meal: meal === "cooking" ? "preparing" : meal! };
   return { ...stored, value };

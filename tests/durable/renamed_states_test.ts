@@ -10,6 +10,7 @@ import { needs } from "../support/needs.ts";
 import { PostgresServer } from "../support/postgres.ts";
 import { host, migrate, orderOf } from "./renamed_machines.ts";
 import { Replicas } from "./replicas.ts";
+import { migrating, unchanged } from "../support/migrations.ts";
 
 const machines = fileURLToPath(new URL("renamed_machines.ts", import.meta.url));
 
@@ -95,10 +96,10 @@ Deno.test("the check doesn't take a removed region for a renamed state", async (
     "order",
     createMachine({ version: "2", type: "parallel", states }),
     {
-      migrate: (stored) => ({
+      migrate: migrating((stored) => ({
         ...stored,
         value: { meal: "cooking", bill: "open" },
-      }),
+      })),
     },
   );
   const { actors, misfits, warnings } = await checkStored(
@@ -116,7 +117,7 @@ Deno.test("the types refuse an old name, and accept the guide's cast", async () 
   });
   await using all = new Replicas<{ guest: ByKey<typeof guest> }>();
   const node = await all.start();
-  node.host("guest", guest, { migrate: (stored) => stored });
+  node.host("guest", guest, { migrate: unchanged });
   const counts = Promise.all([
     // @ts-expect-error: The machine has no such state.
     node.count("guest", { state: "waiting" }),

@@ -4,7 +4,7 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { fromHandlers, type Node } from "rookery";
+import type { Node } from "rookery";
 import type { WorkPolicy } from "rookery/durable";
 import { countFailing } from "../../src/durable/operate/census.ts";
 import { intercepted } from "../support/store_link.ts";
@@ -79,33 +79,16 @@ Deno.test("a queue whose functions work again gets no warning", async () => {
   assert.deepEqual([shop.ran, shop.reported("store_warning")], [["mail"], []]);
 });
 
-Deno.test("a rate without attempts needs no requeue, and only a step's own retries get a warning", async () => {
-  const rate = { count: 5, perMs: 1_000 };
-  for (const attempts of [1, 3]) {
-    await using shop: Shop = new Shop(({ step }) =>
-      step("mail", shop.work("mail"), { attempts })
-    );
-    shop.failing.add("mail");
-    const node = await shop.open({ rate });
-    const mailer = fromHandlers({ context: {}, work: { async mail() {} } });
-    node.host("mailer", mailer, { work: { mail: { rate, attempts: 1 } } });
-    await createAll(shop, node, 3, 10_000);
-    assert.equal(shop.ran.length, 3 * attempts);
-    assert.deepEqual(
-      shop.reported("store_warning").map((text) => /its rate/.test(text)),
-      attempts > 1 ? [true] : [],
-    );
-  }
-});
-
-Deno.test("a rate for a function whose policy retries steps needs a choice of requeue", async () => {
+Deno.test("a rate for a function with steps needs a choice of requeue", async () => {
   const rate = { count: 5, perMs: 1_000 };
   for (const limit of [{ rate }, { perKey: { key: () => "a", rate } }]) {
     await using shop = failingShop();
-    await assert.rejects(
-      shop.open({ ...slow, ...limit }),
-      /work\.ship\.requeue: .*retries of steps.*true.*false/,
-    );
+    for (const policy of [slow, {}, { attempts: 1 }]) {
+      await assert.rejects(
+        shop.open({ ...policy, ...limit }),
+        /work\.ship\.requeue: .*retries of steps.*true.*false/,
+      );
+    }
   }
   await using shop = failingShop();
   const node = await shop.open({ ...slow, rate, requeue: false });

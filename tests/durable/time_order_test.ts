@@ -30,6 +30,7 @@ import { PostgresServer } from "../support/postgres.ts";
 import { delayBy, hang, intercepted } from "../support/store_link.ts";
 import { Replicas } from "./replicas.ts";
 import { someOf } from "../support/sim_scenario.ts";
+import { unchanged } from "../support/migrations.ts";
 
 const patient = { timeoutMs: patienceMs };
 const hourMs = 3_600_000;
@@ -602,7 +603,7 @@ Deno.test("a timer that is set during a backlog takes turns with it after a rest
   shop.kill(host);
   await sim.settle(web.stop());
   await sim.advanceAsync(11 * hourMs);
-  const options = { migrate: (state: unknown) => state };
+  const options = { migrate: unchanged };
   const next = machineOf({ ...counter.config, version: "2" });
   const actor = hosted(await shop.start(slow), next, options);
   const [value, n] = await sim.settle(look(actor));

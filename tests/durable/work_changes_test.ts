@@ -4,6 +4,7 @@ import { effectId, type HostOptions, type StoredState } from "rookery/durable";
 import { assign, createMachine, fromCallback, fromPromise } from "xstate";
 import { keysUpTo } from "./fleet.ts";
 import { Replicas } from "./replicas.ts";
+import { migrating } from "../support/migrations.ts";
 
 const one = { concurrency: 1 };
 
@@ -65,10 +66,10 @@ Deno.test("waiting work that is renamed keeps its order and effect id, and obeys
   const [interrupted] = all.started.splice(0);
   const node = await all.host("charge", {
     work: { charge: one },
-    migrate: (stored): StoredState => ({
+    migrate: migrating((stored): StoredState => ({
       ...stored,
       children: { payment: { ...stored.children.payment!, src: "charge" } },
-    }),
+    })),
   });
   await all.sim.advanceAsync(5_000);
   assert.deepEqual(all.started, [interrupted]);
@@ -80,7 +81,11 @@ Deno.test("waiting work that migrate removes leaves its queue", async () => {
   await using all = new Payments();
   await all.leave({ work: { pay: one } });
   const node = await all.host("charge", {
-    migrate: (stored) => ({ ...stored, value: "paid", children: {} }),
+    migrate: migrating((stored) => ({
+      ...stored,
+      value: "paid",
+      children: {},
+    })),
   });
   assert.equal(await all.paid(node), 5);
   assert.deepEqual(await all.store.findQueues(), []);

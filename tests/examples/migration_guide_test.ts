@@ -9,6 +9,7 @@ import { type AnyStateMachine, assign, createMachine } from "xstate";
 import { root } from "../architecture/source.ts";
 import { saved, SavingNodes } from "../keyed/saved/nodes.ts";
 import { scenario, seedOf } from "../support/sim_scenario.ts";
+import { unchanged } from "../support/migrations.ts";
 
 const guide = Deno.readTextFileSync(
   new URL("docs/guides/durable_machines.md", root),
@@ -80,6 +81,7 @@ Deno.test("the guide's migrations refuse a later version, and a machine without 
       await using all = new SavingNodes();
       const other = await all.saving(
         createMachine({ ...guest(own).config, version }),
+        version ? { migrate: unchanged } : {},
       );
       await all.ask(other, "a", visit);
       await all.settle(other.stop());

@@ -20,6 +20,7 @@ import { isFullRun, sampleOf, scenario } from "../support/sim_scenario.ts";
 import { assertRefusesChanges, Edits, type Mix, mixes } from "./edits.ts";
 import { editTypes, randomMachine } from "./random_machine.ts";
 import { replaced } from "./replaced.ts";
+import { migrating } from "../support/migrations.ts";
 
 const optionsByKind = {
   named: {},
@@ -223,11 +224,11 @@ class Story {
     };
     const machine = randomMachine(this.#seed, this.#mix, this.#version, probe);
     // `migrate` may change its argument in place, even with the option.
-    const migrate = (state: any) => {
+    const migrate = migrating((state: any) => {
       state.context.undo.length = 0;
       state.context.c = this.#version;
       return state;
-    };
+    });
     const options = { ...optionsByKind[this.#kind], freeze };
     if (this.#kind === "named") node.spawn("thing", machine, options);
     else node.host("thing", machine, { ...options, migrate });

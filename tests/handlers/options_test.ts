@@ -10,6 +10,7 @@ import { logOf } from "rookery/durable";
 import { assign, createMachine, forwardTo } from "xstate";
 import { type Cluster, kinds, name, testKinds } from "../postpone/cluster.ts";
 import { alone, shown } from "./cases.ts";
+import { migrating } from "../support/migrations.ts";
 
 testKinds(
   ["durable"],
@@ -101,10 +102,10 @@ testKinds(
     await cluster.advance(500);
     cluster.host(node, machineOf("2", "cents"), {
       replace: true,
-      migrate: (stored: any) => ({
+      migrate: migrating((stored: any) => ({
         ...stored,
         context: { cents: stored.context.euros * 100 },
-      }),
+      })),
     });
     await cluster.settle(paid);
     await cluster.advance(2_000);

@@ -25,6 +25,7 @@ import { nodeOf, postpone, reply, startNode } from "../../mod.ts";
 import { fromSteps, MemoryStore } from "../../src/durable/mod.ts";
 import { simulation } from "../../src/sim/mod.ts";
 import { intercepted } from "../support/store_link.ts";
+import { migrating } from "../support/migrations.ts";
 
 export const kinds = ["named", "keyed", "saved", "durable"] as const;
 export type Kind = typeof kinds[number];
@@ -156,7 +157,7 @@ export class Stage {
     const hooks = {
       accepts,
       input: (key: string) => this.note("input") && { key },
-      migrate: (state: any) => this.note("migrate") && state,
+      migrate: migrating((state: any) => this.note("migrate") && state),
     };
     const intensity = { restarts: 1_000, withinMs: 1 };
     const ofKind = {

@@ -13,6 +13,7 @@ import {
   stopChild,
 } from "xstate";
 import { job, Site } from "./site.ts";
+import { migrating } from "../support/migrations.ts";
 
 const quick = fromPromise(() => Promise.resolve());
 const endless = fromCallback(() => {});
@@ -148,13 +149,13 @@ Deno.test("a timer that migrate adds is stored by the first load, and can be can
         on: { again: { target: "busy", reenter: true } },
       }),
       {
-        migrate: (stored) => ({
+        migrate: migrating((stored) => ({
           ...stored,
           timers: [{
             event: { type: "xstate.after.90000.job.busy" },
             dueAtMs: site.sim.clock.wallMs() + 20_000,
           }],
-        }),
+        })),
       },
     );
     await site.after(0);
@@ -168,17 +169,17 @@ Deno.test("migrate can keep a new delay from starting, and must give a timer a t
   await site.begin(job({}));
   const next = job({ after: { 100: "done" }, on: { tick } });
   await site.deploy(next, {
-    migrate: (stored) => ({
+    migrate: migrating((stored) => ({
       ...stored,
       timers: [{ event: { type: "x" }, dueAtMs: NaN }],
-    }),
+    })),
   });
   await assert.rejects(site.after(0), /timers\[0\] needs/);
   await site.deploy(next, {
-    migrate: (stored) => ({
+    migrate: migrating((stored) => ({
       ...stored,
       settled: ["xstate.after.100.job.busy"],
-    }),
+    })),
   });
   await site.ask("tick");
   await site.after(10_000);
@@ -193,14 +194,17 @@ Deno.test("work that migrate renames keeps its effect id, and a copy gets its ow
     job({ invoke: names.map((id) => ({ id, src: "work" })) }, { work });
   await site.begin(machine("a"));
   await site.deploy(machine("b"), {
-    migrate: (stored) => ({ ...stored, children: { b: stored.children.a! } }),
+    migrate: migrating((stored) => ({
+      ...stored,
+      children: { b: stored.children.a! },
+    })),
   });
   await site.after(5_000);
   await site.deploy(machine("b", "c"), {
-    migrate(stored) {
+    migrate: migrating((stored) => {
       const [child] = Object.values(stored.children);
       return { ...stored, children: { b: child!, c: child! } };
-    },
+    }),
   });
   await site.after(5_000);
   assert.deepEqual(ids.map((id) => ids.indexOf(id)).sort(), [
@@ -260,7 +264,7 @@ Deno.test("a state in the first format starts only what its machine could not ha
     on: { stop: { actions: stopChild("a") } },
   };
   assert.deepEqual(await found(over, "1"), [0, 0, 0]);
-  assert.deepEqual(await found(over, "2"), [0, 0, 2]);
+  assert.deepEqual(await found(over, "1.1"), [0, 0, 2]);
   assert.deepEqual(await found({ after: { 100: "done" }, invoke }, "1"), [
     0,
     2,

@@ -43,6 +43,7 @@ import {
   shop,
 } from "./machines.ts";
 import { testStores } from "./stores.ts";
+import { unchanged } from "../support/migrations.ts";
 
 const id = `${name}/1`;
 
@@ -334,7 +335,7 @@ testKinds(
       states: { closed: { on: { buy: { actions: logAndAnswer } } } },
     });
     await cluster.startHost(parentOf("2", open), {
-      migrate: (stored: object) => stored,
+      migrate: unchanged,
     });
     await cluster.contextOf(actor);
     assert.deepEqual(await cluster.outcomes(asks), upTo(40));

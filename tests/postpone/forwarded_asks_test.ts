@@ -14,6 +14,7 @@ import {
   shop,
   type Step,
 } from "./machines.ts";
+import { migrating } from "../support/migrations.ts";
 
 const buy = { type: "buy", n: 1 };
 
@@ -239,7 +240,7 @@ testKinds(
     });
     await cluster.startHost(next, {
       ...options,
-      migrate: (stored: object) => ({ ...stored, children: {} }),
+      migrate: migrating((stored: object) => ({ ...stored, children: {} })),
     });
     await cluster.settle(first);
     for (const n of upTo(400)) {

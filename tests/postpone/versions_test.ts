@@ -5,6 +5,7 @@ import * as v from "valibot";
 import type { AnyStateMachine } from "xstate";
 import { type Cluster, movingKinds, outcomeOf, testKinds } from "./cluster.ts";
 import { change, logAndAnswer, logs, machineOf, patient } from "./machines.ts";
+import { migrating, unchanged } from "../support/migrations.ts";
 
 const pay = { actions: logAndAnswer };
 
@@ -45,7 +46,7 @@ async function deploy(
 }
 
 const migrations = {
-  "with migrate": { migrate: (stored: object) => stored },
+  "with migrate": { migrate: unchanged },
   "without migrate": {},
 };
 
@@ -54,7 +55,7 @@ for (const [how, options] of Object.entries(migrations)) {
     movingKinds,
     `a version without postpone takes the waiting events by itself, ${how}`,
     async (cluster) => {
-      const { actor, asks } = await deploy(cluster, till("2", pay), options);
+      const { actor, asks } = await deploy(cluster, till("1.1", pay), options);
       assert.deepEqual(await cluster.outcomes(asks), [2, 3]);
       assert.equal(await cluster.settle(actor.ask({ type: "pay", n: 4 })), 4);
       assert.deepEqual((await cluster.contextOf(actor)).log, [1, 2, 3, 4]);
@@ -67,7 +68,7 @@ testKinds(
   movingKinds,
   "a version that ignores the waiting events rejects their asks with unhandled",
   async (cluster) => {
-    const { actor, asks } = await deploy(cluster, till("2", undefined));
+    const { actor, asks } = await deploy(cluster, till("1.1", undefined));
     assert.deepEqual(await cluster.outcomes(asks), ["unhandled", "unhandled"]);
     assert.equal(
       (await cluster.settle(actor.ask({ type: "resume" }))).value,
@@ -86,18 +87,18 @@ testKinds(
       children: object;
       timers: unknown[];
     };
-    const migrate = ({ value, context, children }: Stored) => ({
+    const migrate = migrating(({ value, context, children }: Stored) => ({
       value,
       context: { entries: context.log },
       children,
       timers: [],
-    });
+    }));
     const enter = change(({ context, event }) => ({
       entries: [...context.entries, event.n],
     }));
     const { actor, asks } = await deploy(
       cluster,
-      till("2", postpone, { actions: enter }),
+      till("1.1", postpone, { actions: enter }),
       { migrate },
     );
     actor.send({ type: "resume" });
@@ -115,7 +116,7 @@ for (const [what, audited] of [["has", postpone], ["lacks", pay]] as const) {
         type: v.string(),
         n: v.pipe(v.number(), v.minValue(3)),
       });
-      const { actor, asks } = await deploy(cluster, till("2", audited), {
+      const { actor, asks } = await deploy(cluster, till("1.1", audited), {
         accepts,
       });
       actor.send({ type: "resume", n: 9 });

@@ -19,6 +19,7 @@ import { withLimit } from "../../src/xstate/microsteps.ts";
 import { reasonOf } from "../../src/protocol/general/reason.ts";
 import { Replicas } from "../durable/replicas.ts";
 import { textOf } from "../../src/problems/wording.ts";
+import { migrating } from "../support/migrations.ts";
 
 const kinds = {
   spawned: undefined,
@@ -371,7 +372,9 @@ Deno.test("an entry of a log or a migration that rejects fails its call", async 
   await assert.rejects(it.ask("note"), /Promise/);
   await it.sim.settle(it.node.stop());
   const next: any = await it.start();
-  next.host("it", createMachine({ version: "2" }), { migrate: rejects });
+  next.host("it", createMachine({ version: "2" }), {
+    migrate: migrating(rejects),
+  });
   const asked = next.actor("it", "1").ask({ type: "note" });
   await assert.rejects(it.sim.settle(asked), /`migrate` must return/);
 });

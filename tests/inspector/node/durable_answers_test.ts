@@ -22,6 +22,7 @@ import { stepsMachine } from "../../../src/statecharts/steps_machine.ts";
 import { Shop } from "../../durable/steps_shop.ts";
 import { bank, openShop } from "../../support/orders.ts";
 import type { ByKeyHandle } from "../../../src/hosting/handle.ts";
+import { migrating } from "../../support/migrations.ts";
 
 /** Asks the node of a shop as a viewer does. */
 function viewerOf(
@@ -196,7 +197,7 @@ Deno.test("a preview starts from the migrated state, and stores nothing", async 
   assert.match((await viewerOf(after)<NoPreview>(request)).reason, /open/);
 
   const ask = viewerOf(after, {
-    migrate: (state) => ({ ...state, value: "placed", timers: [] }),
+    migrate: migrating((state) => ({ ...state, value: "placed", timers: [] })),
   });
   assert.equal((await ask<Preview>(request)).value, "settled");
   assert.deepEqual(await store.load("order/1"), stored);

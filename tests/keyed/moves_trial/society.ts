@@ -10,6 +10,7 @@ import { MemoryStore } from "rookery/durable";
 import { Cluster } from "./cluster.ts";
 import { Dice } from "./dice.ts";
 import { memberOn, ODD, partsOf, recorder, Records } from "./members.ts";
+import { migrating } from "../../support/migrations.ts";
 
 const types = ["left", "right"];
 const ids = types.flatMap((type) =>
@@ -179,10 +180,10 @@ export class Society {
       }, and has a delay of ${delayMs} ms`,
     );
     // The machine of a rollback can't continue what the present one has run.
-    const migrate = (state: unknown) => {
+    const migrate = migrating((state: unknown) => {
       if (!fits) throw new Error("written by a later version");
       return state;
-    };
+    });
     const machine = memberOn(node, fits ? "2" : "1", cluster, this.#records);
     for (const type of types) {
       cluster.host(node, type, machine, {

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { assign, createMachine, fromCallback, sendTo, setup } from "xstate";
 import { add, room, saved, SavingNodes } from "./nodes.ts";
+import { migrating } from "../../support/migrations.ts";
 
 const counter = createMachine({
   context: { n: 0 },
@@ -62,10 +63,10 @@ const starting: Record<string, readonly [states: object, options?: object]> = {
   "a timer from migrate": [
     { open: { on: { close: "closed" } } },
     {
-      migrate: (stored: any) => ({
+      migrate: migrating((stored: any) => ({
         ...stored,
         timers: [{ event: { type: "close" }, dueAtMs: 8e12 }],
-      }),
+      })),
     },
   ],
 };

@@ -145,7 +145,7 @@ export class Cluster {
       ...kind(),
       migrate: migrationTo(version),
     });
-    const random = randomMachine(this.#seed, `${version}`, outside);
+    const random = randomMachine(this.#seed, `1.${version}`, outside);
     node.host("m", random, kind());
     if (!isSaved) return;
     // With `wakesLoops: false`, a loop must go to sleep.

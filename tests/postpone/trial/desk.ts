@@ -85,7 +85,7 @@ export function desk(options: DeskOptions): AnyStateMachine {
   const unlock = { target: "idle", actions: answered };
   const src = fromPromise(work);
   return createMachine({
-    version: "2",
+    version: "1",
     context: {
       log: [],
       taken: [],

@@ -34,6 +34,7 @@ import {
   working,
 } from "../traffic.ts";
 import { outages } from "./on_call.ts";
+import { migrating } from "../../support/migrations.ts";
 
 const expired: Bank = (s) => s.call("certificate has expired");
 const revoked: Bank = (s) => s.call("401 invalid key");
@@ -245,7 +246,9 @@ outages({
       await s.stop(old);
       const node = await s.start(A, durable(store));
       node.host("cart", cart("2"), {
-        migrate: (stored) => s.isBroken ? fail("Unknown version") : stored,
+        migrate: migrating((stored) =>
+          s.isBroken ? fail("Unknown version") : stored
+        ),
       });
       s.users(10, (n) => node.actor("cart", `${n}`).ask(add));
     },

@@ -154,7 +154,12 @@ export function hostShop(node: Shop, given: Service): void {
   node.host("report", report);
   node.host("counter", counter, { postponedMax: 2 });
   node.host("buyer", buyer, { store: { everyMs: 100 } });
-  node.host("guest", guestOf("2"), { migrate: (stored) => stored });
+  node.host("guest", guestOf("2"), {
+    migrate(stored, version) {
+      if (version !== "1") throw new Error(`Unknown version ${version}`);
+      return stored;
+    },
+  });
 }
 
 export function hostTrials(node: Shop): void {
