@@ -21,11 +21,15 @@ const KEYS_PAGE = 64;
  */
 const LATE_MAX = 64;
 
-/** Returns up to `page.limit` tickets for whose keys the ledger has room, and moves its lap on. */
+/**
+ * Returns up to `page.limit` tickets for whose keys the ledger has room, and moves its lap on. It stops before more than `freeMax`
+ * of them belong to actors without a holder.
+ */
 export async function nextTickets(
   store: WorkQueues,
   page: QueuePage,
   ledger: QueueLedger,
+  freeMax = Infinity,
 ): Promise<readonly WaitingTicket[]> {
   const { grants } = ledger;
   const turns = new Map<string, Lap>();
@@ -49,12 +53,13 @@ export async function nextTickets(
     ({ key }) => key,
   );
   const next = new Set<WaitingTicket>();
-  for (let at = 0; at < share; at++) {
+  choose: for (let at = 0; at < share; at++) {
     for (const [key, lap] of turns) {
       const ticket = byKey.get(key)?.[at];
       if (!ticket || next.size === page.limit || at >= ledger.room(key)) {
         continue;
       }
+      if (ticket.holder === null && freeMax-- <= 0) break choose;
       next.add(ticket);
       ledger.lap = lap;
     }

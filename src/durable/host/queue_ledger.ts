@@ -137,6 +137,24 @@ export class QueueLedger {
       granted;
   }
 
+  /**
+   * The work that runs under a lease, or is granted to it. Offers don't count.
+   *
+   * @throws {TypeError} If the work has `perNode`, and the store doesn't count it by lease.
+   */
+  loadOf(lease: string): number {
+    const { runningByLease } = this.#state;
+    if (!runningByLease && this.#policy.perNode) {
+      throw new TypeError(
+        "perNode needs a store whose readQueue returns runningByLease",
+      );
+    }
+    const granted = this.grants.filter((grant) =>
+      grant.lease === lease && grant.offeredUntilMs === undefined
+    );
+    return (runningByLease?.get(lease) ?? 0) + granted.length;
+  }
+
   /** Counts work that has started by now. */
   countStart(ownKey: string): void {
     for (const key of [ALL, ownKey]) {

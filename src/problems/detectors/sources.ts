@@ -26,8 +26,12 @@ export interface DurableState {
   blocked(): ReadonlyMap<string, string>;
   /** The work that may hang. */
   hanging(): readonly { type: string; work: string }[];
-  /** For how long each queue has stood still, in ms. */
-  standing(): readonly (readonly [string, number])[];
+  /** For how long each queue has stood still, in ms, and whether any node has a slot for its work. */
+  standing(): readonly (readonly [
+    queue: string,
+    ms: number,
+    isServed: boolean,
+  ])[];
   /** The types whose actors are overdue, and that no process on the store hosts. With `isElsewhere`, a connected node does. */
   unhosted(): readonly { type: string; isElsewhere: boolean }[];
   /** The types for which events are stuck in outboxes. */

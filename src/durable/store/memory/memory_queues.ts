@@ -44,10 +44,15 @@ export class MemoryQueues extends MemoryCoordination implements WorkQueues {
 
   readQueue(queue: string, wallMs: number): Promise<QueueState> {
     const leases = this.leaseIds();
-    const running = new Map<string, number>();
+    const running = new Map<string, number>(),
+      runningByLease = new Map(running);
     for (const row of this.#running) {
       if (row.queue === queue && leases.includes(row.lease!)) {
         running.set(row.key, (running.get(row.key) ?? 0) + 1);
+        runningByLease.set(
+          row.lease!,
+          (runningByLease.get(row.lease!) ?? 0) + 1,
+        );
       }
     }
     return Promise.resolve({
@@ -56,6 +61,7 @@ export class MemoryQueues extends MemoryCoordination implements WorkQueues {
       leases,
       hasWaiting: this.#waiting.has(queue),
       running,
+      runningByLease,
     });
   }
 
@@ -89,9 +95,9 @@ export class MemoryQueues extends MemoryCoordination implements WorkQueues {
   ): Promise<readonly WaitingTicket[]> {
     const leases = this.leaseIds();
     const interrupted = Map.groupBy(
-      this.#running.values().filter(({ queue, lease, dueAtMs }) =>
-        queue === page.queue && dueAtMs <= page.nowMs &&
-        !leases.includes(lease!)
+      this.#running.values().filter((row) =>
+        row.queue === page.queue && !leases.includes(row.lease!) &&
+        this.#isStartable(row, page)
       ),
       ({ key }) => key,
     );
@@ -136,10 +142,17 @@ export class MemoryQueues extends MemoryCoordination implements WorkQueues {
     return true;
   }
 
-  #first({ queue, nowMs, limit }: QueuePage, key: string): readonly Row[] {
-    return (this.#waiting.get(queue)?.get(key) ?? []).values().filter((
-      { dueAtMs },
-    ) => dueAtMs <= nowMs).take(limit).toArray();
+  #first(page: QueuePage, key: string): readonly Row[] {
+    return (this.#waiting.get(page.queue)?.get(key) ?? []).values()
+      .filter((row) => this.#isStartable(row, page)).take(page.limit).toArray();
+  }
+
+  #isStartable(
+    { id, dueAtMs }: Row,
+    { nowMs, lease, except }: QueuePage,
+  ): boolean {
+    return dueAtMs <= nowMs && !except?.includes(id) &&
+      (!lease || (this.headOf(id)!.holder ?? lease) === lease);
   }
 
   #add(row: Row): void {
