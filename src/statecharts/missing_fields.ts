@@ -9,15 +9,11 @@
 import type { AnyStateMachine } from "xstate";
 import { isPlainObject } from "../wire/etf/term.ts";
 import { copyOf, literalOf } from "./literal_context.ts";
-import { newStandIn } from "./stand_in.ts";
 import { childrenIn, type StoredSnapshot } from "./stored_machine.ts";
 import { isMachine, logicOf } from "../xstate/machine_nodes.ts";
 
 /** The fields that each machine of an actor has or once had, by the machine's number. */
 export type KnownFields = ReadonlyMap<number | undefined, readonly string[]>;
-
-/** What the `context` function of each machine returns for made-up inputs. Only its field names and types count. */
-const samples = new WeakMap<AnyStateMachine, readonly unknown[]>();
 
 /** Call it before `migrate`, which may change the snapshot in place. */
 export function knownFields(root: StoredSnapshot): KnownFields {
@@ -66,38 +62,4 @@ export function withNewFields(
     return [key, { ...child, snapshot: filled }];
   });
   return { ...next, children: Object.fromEntries(children) };
-}
-
-/** The path of a field that `context` lacks, although new actors have it, and it may be a number. */
-export function missingNumber(
-  machine: AnyStateMachine,
-  context: unknown,
-): string | undefined {
-  if (!samples.has(machine)) samples.set(machine, samplesOf(machine));
-  const [first = [], second = first] = samples.get(machine)!
-    .map((sample) => numbersLacking(sample, context, "context"));
-  return first.find((path) => second.includes(path));
-}
-
-/** An input with falsy fields and one with truthy ones, so that a field which only some inputs bring doesn't count. */
-function samplesOf(machine: AnyStateMachine): readonly unknown[] {
-  const context = literalOf(machine) ?? machine.config.context;
-  if (typeof context !== "function") return [context];
-  // With 0, a loop from one field to another by a third would never end.
-  return [new Proxy({}, { get: () => NaN }), newStandIn()].flatMap((input) => {
-    try {
-      return [context({ input, self: newStandIn(), spawn: newStandIn() })];
-    } catch {
-      return [];
-    }
-  });
-}
-
-function numbersLacking(sample: unknown, own: unknown, path: string): string[] {
-  if (!isPlainObject(sample) || !isPlainObject(own)) return [];
-  return Object.entries(sample).flatMap(([key, value]) => {
-    if (key in own) return numbersLacking(value, own[key], `${path}.${key}`);
-    // A field from the input may be the stand-in, which is a function.
-    return /number|function/.test(typeof value) ? [`${path}.${key}`] : [];
-  });
 }

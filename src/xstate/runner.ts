@@ -20,8 +20,10 @@ export interface Runner {
   readonly effects?: Effects;
   /** Gets the machine, and then each descendant, before its first snapshot. */
   created?(ref: Ref): void;
-  /** Gets each microstep. If it throws, the step fails. */
-  microstep?(inspected: AnyEvent): void;
+  /** Gets the machine or a descendant right before it takes a step. */
+  beforeStep?(ref: Ref, event: AnyEvent): void;
+  /** Gets one of the actor's own delayed or postponed events that no state of this machine handles, within its step. */
+  unhandled?(ref: Ref, event: AnyEvent): void;
   /** Gets an actor that has ended, or that will never start. */
   ended?(ref: Ref): void;
   /** Gets the errors of actions and cleanups whose actor has ended. Default: the history of the actor's tree. */

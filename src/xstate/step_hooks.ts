@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Ref } from "./private_types.ts";
+import type { AnyEvent, Ref } from "./private_types.ts";
 
 interface StepHooks {
   /** These two are set by `requests.ts`. */
@@ -16,6 +16,9 @@ interface StepHooks {
   watchRefusals?: (ref: Ref) => void;
   /** Set by `postpone/queue.ts`. */
   holdRaised?: (machine: never, snapshot: never, event: never) => void;
+  /** These two are set by `unhandled_timers.ts`. */
+  expectOwnEvent?: (target: Ref, event: AnyEvent) => void;
+  reportUnhandled?: (ref: Ref, event: AnyEvent) => void;
   /** Set by `plans/mod.ts`. */
   planSteps?: (machine: object) => void;
 }

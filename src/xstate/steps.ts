@@ -32,6 +32,7 @@ import { type ActorState, STATE, stateOf } from "./actor_state.ts";
 import { checkCycle } from "./cycles.ts";
 import { explainFrozenWrite } from "./frozen_contexts.ts";
 import type { AnyEvent, Ref, Scope } from "./private_types.ts";
+import { runnerOf } from "./system_hooks.ts";
 import { init, watchFirstStep } from "./first_snapshot.ts";
 
 interface Actor extends Ref {
@@ -79,12 +80,16 @@ function step(actor: Actor, event: AnyEvent): void {
   beginStep();
   try {
     const { _process: inXState } = actor.constructor.prototype,
-      { asyncContext } = actor[STATE];
+      { asyncContext, unhandled } = actor[STATE];
+    runnerOf(actor)?.beforeStep?.(actor, event);
     if (asyncContext) asyncContext.run(inXState, actor, event);
     else inXState.call(actor, event);
     const { context, status } = actor._snapshot;
     if (status !== "error") hasSucceeded = true;
     if (hasSucceeded) resumed?.();
+    if (unhandled?.has(event) && actor._snapshot === before) {
+      hooks.reportUnhandled!(actor, event);
+    }
     watchValue(context, "the reducer");
     if (status !== before.status && actor._parent) {
       hooks.reviewEnd?.(actor, wasFree && !hasSucceeded ? event : undefined);

@@ -19,7 +19,7 @@ import {
 } from "./mailbox.ts";
 import { followMicrostep, resetMicrosteps } from "./microsteps.ts";
 import type { Delivery, Runner } from "./runner.ts";
-import { QUEUE } from "./step_hooks.ts";
+import { hooks as stepHooks, QUEUE } from "./step_hooks.ts";
 import { recorderOf } from "./witness.ts";
 import {
   type AnyEvent,
@@ -99,6 +99,9 @@ class Hooks implements Scheduler, Delivery {
   ): void {
     const { base: { scheduler }, runner, tree } = this;
     if (source === given) systemOf(source)[QUEUE]?.delays(event);
+    if (runner && source.system === given.system) {
+      stepHooks.expectOwnEvent?.(given, event);
+    }
     if (runner?.timers) {
       return runner.timers.schedule(source, given, event, delayMs, id);
     }
@@ -178,10 +181,7 @@ function _sendInspectionEvent(this: System, event: Inspected): void {
   // The constructor of each actor sends it, before the actor's first snapshot.
   if (type === "@xstate.actor") prepare!(event.actorRef as Ref, runner!);
   else if (type === "@xstate.snapshot") resetMicrosteps(event.actorRef);
-  else if (type === "@xstate.microstep") {
-    followMicrostep(event as never);
-    runner!.microstep?.(event);
-  }
+  else if (type === "@xstate.microstep") followMicrostep(event as never);
   // The observers of a durable actor would see steps that are never stored.
   if (!runner!.effects?.areStored) base._sendInspectionEvent(event);
 }

@@ -1,6 +1,6 @@
 /**
  * Random releases of one program. Its actors have counters, and one type of event for each. A release adds, removes or renames a
- * counter or an event. Only a new major version renames counters, and it changes their unit too.
+ * counter or an event, or renames the field of all events. Only a new major version renames counters, and it changes their unit too.
  *
  * @module
  */
@@ -18,6 +18,10 @@ export interface Release {
   readonly version: string;
   /** The type of the event, by the number of its counter. */
   readonly events: ReadonlyMap<number, string>;
+  /** The field of the events that has their amount. */
+  readonly field: string;
+  /** Whether a statechart changes its context in place. */
+  readonly isInPlace: boolean;
   readonly hasSchema: boolean;
   /** The latest major version that its `migrate` converts. Undefined without that option. */
   readonly knownMajor: number | undefined;
@@ -26,13 +30,15 @@ export interface Release {
 /** Returns the releases in their order. The last one has every counter that any release had. */
 export function releasesOf(below: (n: number) => number): readonly Release[] {
   const releases: Release[] = [], events = new Map([[0, "add0"], [1, "add1"]]);
-  let major = 1, minor = 0, count = 2;
+  let major = 1, minor = 0, count = 2, field = "amount";
   const release = (): void => {
     const hasMigrate = major > 1 || below(4) === 0;
     releases.push({
       major,
       version: `${major}.${minor}`,
       events: new Map(events),
+      field,
+      isInPlace: below(2) === 0,
       hasSchema: below(2) === 0,
       knownMajor: hasMigrate ? major + below(2) : undefined,
     });
@@ -40,6 +46,7 @@ export function releasesOf(below: (n: number) => number): readonly Release[] {
   release();
   for (let n = 0; n < 5; n++) {
     minor += below(2);
+    if (below(3) === 0) field += "x";
     for (let edits = 1 + below(2); edits > 0; edits--) {
       const counter = [...events.keys()][below(events.size)]!, edit = below(6);
       if (edit < 3) events.set(count, `add${count++}`);
@@ -89,11 +96,11 @@ export function optionsOf(release: Release): object {
 
 /** Each event answers with its counter, in the unit of the first version. */
 export function handlersOf(release: Release): unknown {
-  const { major, version, events } = release, unit = unitOf(major);
+  const { major, version, events, field } = release, unit = unitOf(major);
   const handlers = events.entries().map(([counter, type]) => [
     type,
-    ({ context }: any, { amount }: any) =>
-      (context[nameOf(counter, major)] += amount * unit) / unit,
+    ({ context }: any, fields: any) =>
+      (context[nameOf(counter, major)] += fields[field] * unit) / unit,
   ]);
   return fromHandlers({
     version,
@@ -104,11 +111,12 @@ export function handlersOf(release: Release): unknown {
 
 /** The same as a statechart. Its child counts too, has no schema, and is never migrated. */
 export function statechartOf(release: Release): unknown {
-  const { major, version, events } = release, unit = unitOf(major);
+  const { major, version, events, field } = release, unit = unitOf(major);
   const adding = (name: string, unit: number) =>
-    assign(({ context, event }: any) => ({
-      [name]: context[name] + event.amount * unit,
-    }));
+    assign(({ context, event }: any) => {
+      const sum = context[name] + event[field] * unit;
+      return Object.assign(release.isInPlace ? context : {}, { [name]: sum });
+    });
   const on = (actionsOf: (counter: number) => unknown[]): any =>
     Object.fromEntries(
       events.entries().map(([n, type]) => [type, { actions: actionsOf(n) }]),
@@ -118,7 +126,7 @@ export function statechartOf(release: Release): unknown {
     on: on((counter) => [adding(nameOf(counter, 1), 1)]),
   });
   const forward = enqueueActions(({ enqueue, event }: any) =>
-    enqueue.sendTo("child", { type: event.type, amount: event.amount })
+    enqueue.sendTo("child", { type: event.type, [field]: event[field] })
   );
   const readChild = (reply as any)(({ self }: any) =>
     self.getSnapshot().children.child.getSnapshot().context

@@ -8,10 +8,20 @@ import assert from "node:assert/strict";
 import { fromHandlers, reply } from "rookery";
 import * as v from "valibot";
 import { assign, createMachine, forwardTo, setup } from "xstate";
+import {
+  computations,
+  player,
+  shop,
+  shopContext,
+  stock,
+  till,
+} from "./computations.ts";
 
 /** Calls the actor of a story. */
 export interface Calls {
+  readonly kind: string;
   ask(type: string, fields?: object): Promise<any>;
+  create(input: unknown): Promise<any>;
   context(): Promise<any>;
 }
 
@@ -110,6 +120,16 @@ const addPoints = converting((old) => ({ points: 0, ...old }));
 const dropVoucher = converting((old) => (delete old.voucher, old));
 
 const visits = v.optional(v.number());
+
+const pipeline = createMachine({
+  context: ({ input }: any) => ({ ...input, since: new Date(0) }),
+});
+
+const pipelineSchema = v.object({
+  commit: v.string(),
+  since: v.date(),
+  plan: v.optional(v.string(), "free"),
+});
 
 const inCents = v.union([
   v.pipe(
@@ -233,19 +253,68 @@ export const stories: Record<string, readonly Deployment[]> = {
       },
     ],
   ],
-  "a loop in the context function ends for made-up inputs": [
-    [machine(() => ({ balance: 5 })), {}, visit],
-    [
-      machine(({ input: { from, to, step } = {} }: any) => {
-        const slots = [];
-        for (let at = from; at <= to; at += step) {
-          if (slots.push(at) > 1_000) return {};
-        }
-        return { balance: 5, fee: 1, slots };
-      }),
-      {},
-      lacks("fee"),
-    ],
+  "NaN is refused in a change in place, which is undone": [
+    [player({ games: 0 }), {}, visit],
+    [player({ games: 0, wins: 0 }), {}, async (actor) => {
+      if (actor.kind === "memory") return;
+      await isRefused("win", /missing field context\.stats\.wins/)(actor);
+      await isRefused("pay", /cents into NaN.* lacks event\.fee/)(actor);
+      await has({ stats: { games: 0 }, purse: { cents: 5 } })(actor);
+    }],
+  ],
+  "so it is far down a long list": [
+    [stock(), {}, visit],
+    [stock(), {}, async (actor) => {
+      if (actor.kind === "memory") return;
+      for (const at of [1, 2]) await actor.ask("sell", { at });
+      await assert.rejects(
+        actor.ask("sell", { at: 299 }),
+        /missing field context\.items\[\]\.sold/,
+      );
+      assert.deepEqual((await actor.context()).items[299], {});
+    }],
+  ],
+  "a step fails if its NaN comes from a missing field, and only then": [
+    [shop, {}, async (actor) => {
+      for (const [name, [, outcome]] of Object.entries(computations)) {
+        // In memory, the machines of an actor take their steps one by one.
+        if (actor.kind === "memory" && /passes on|gets a/.test(name)) continue;
+        await actor.ask("set", { fields: shopContext() });
+        const before = await actor.context();
+        const go = actor.ask(name, { amount: 5, reading: NaN });
+        const isError = outcome instanceof RegExp;
+        await (isError ? assert.rejects(go, outcome, name) : go);
+        const expected = { ...before, ...isError ? {} : outcome };
+        assert.deepEqual(
+          { [name]: await actor.context() },
+          { [name]: expected },
+        );
+      }
+    }],
+  ],
+  "create rejects a first context that its schema refuses, and leaves nothing":
+    [[pipeline, { context: pipelineSchema }, async (actor) => {
+      if (actor.kind !== "durable") return;
+      await assert.rejects(
+        actor.create({ sha: "abc" }),
+        /Cannot create .*doesn't match the schema:\n- commit/,
+      );
+      await actor.create({ commit: "abc" });
+      // The schema's default isn't applied.
+      assert.deepEqual(await actor.context(), {
+        commit: "abc",
+        since: new Date(0),
+      });
+    }]],
+  "a handler's error names the field that its event or an item lacks": [
+    [till, {}, async (actor) => {
+      await isRefused("add", /items\[\]\.price.* lacks event\.cents/)(actor);
+      await isRefused("sum", /total.* lacks context\.items\[\]\.fee/)(actor);
+      await isRefused("tell", /passes on.* lacks event\.cents/)(actor);
+      await isRefused("addLater", /items\[\]\.price into NaN/)(actor);
+      await isRefused("average", /context\.total into NaN/)(actor);
+      await has(shopContext())(actor);
+    }],
   ],
   "a NaN from an event, or in a field that exists, is data": [
     [machine({ points: undefined }), {}, sets({ reading: NaN })],

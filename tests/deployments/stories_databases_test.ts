@@ -5,6 +5,11 @@
  */
 // deno-lint-ignore-file no-explicit-any
 import { startNode } from "rookery";
+import { PostgresStore, SqliteStore } from "rookery/durable";
+import { Cluster, storedKinds } from "../postpone/cluster.ts";
+import { Database } from "../postpone/database.ts";
+import { isFullRun } from "../support/sim_scenario.ts";
+import { playTimers } from "./timers.ts";
 import { needs } from "../support/needs.ts";
 import { patienceMs } from "../support/netns_process.ts";
 import { PostgresServer } from "../support/postgres.ts";
@@ -25,6 +30,8 @@ async function play(store: string): Promise<void> {
         node.host(`${kind}${at}`, machine, { ...options, ...own });
         const actor = node.actor(`${kind}${at}`, "ann");
         await calls({
+          kind,
+          create: (input) => actor.create(input, patience),
           ask: (type, fields) => actor.ask({ type, ...fields }, patience),
           context: async () => (await actor.snapshot(patience)).context,
         }).catch((cause) => {
@@ -35,18 +42,39 @@ async function play(store: string): Promise<void> {
   }
 }
 
-Deno.test("contexts fit their machines through deployments on SQLite", async () => {
+/** The gate leaves saved actors to the run in memory. */
+async function playTimersOn(
+  newSource: (kind: string) => Promise<() => PostgresStore | SqliteStore>,
+): Promise<void> {
+  for (const kind of isFullRun ? storedKinds : ["durable"] as const) {
+    const open = await newSource(kind);
+    await using store = open();
+    await store.open();
+    await using database = new Database(open);
+    await using cluster = new Cluster(kind, { database });
+    await playTimers(cluster, store);
+  }
+}
+
+Deno.test("contexts and timers fit their machines through deployments on SQLite", async () => {
   await using stack = new AsyncDisposableStack();
   const folder = await Deno.makeTempDir();
   stack.defer(() => Deno.remove(folder, { recursive: true }));
   await play(`${folder}/store.db`);
+  await playTimersOn((kind) =>
+    Promise.resolve(() => new SqliteStore(`${folder}/${kind}.db`))
+  );
 });
 
 Deno.test(
-  "contexts fit their machines through deployments on PostgreSQL",
+  "contexts and timers fit their machines through deployments on PostgreSQL",
   { ignore: needs("postgres") },
   async () => {
     await using server = await PostgresServer.start();
     await play(await server.newSchema());
+    await playTimersOn(async () => {
+      const url = await server.newSchema();
+      return () => new PostgresStore(url);
+    });
   },
 );

@@ -22,6 +22,9 @@ for (const [name, story] of Object.entries(stories)) {
         if (before) await all.settle(before.stop());
         before = node;
         await calls({
+          kind,
+          create: (input) =>
+            all.settle((node as any).actor("room", "ann").create(input)),
           ask: (type, fields) => all.ask(node, "ann", { type, ...fields }),
           context: () => all.contextOf(node, "ann"),
         }).catch((cause) => {

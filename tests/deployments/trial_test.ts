@@ -1,6 +1,7 @@
 /**
  * Rolls random releases forward and back under traffic and outages. The model is a set of events for each counter: a counter has
  * each acknowledged event once, and no refused one. Each event adds another power of two, so a value shows its events.
+ * An event with another release's field must be refused, and so must a release that lacks a proper `migrate`.
  *
  * @module
  */
@@ -48,13 +49,25 @@ async function trial(seed: number, isSaved: boolean): Promise<void> {
     const id = `${key} ${n}`;
     return counters.get(id) ?? counters.set(id, new Counter()).get(id)!;
   };
-  const start = async (release: Release) => ({
-    release,
-    node: await all.saving(machineOf(release), {
-      ...optionsOf(release),
-      ...isSaved ? { ...saved, idleMs: 1_500 } : { store: undefined },
-    }),
-  });
+  const start = async (release: Release) => {
+    const machine = machineOf(release),
+      options = {
+        ...optionsOf(release),
+        ...isSaved ? { ...saved, idleMs: 1_500 } : { store: undefined },
+      };
+    const node: any = await all.saving(machine, options);
+    const careless = [(stored: any) => stored];
+    for (
+      const migrate of release.major > 1 ? [...careless, undefined] : careless
+    ) {
+      assert.throws(
+        () =>
+          node.host("room", machine, { ...options, migrate, replace: true }),
+        /migrate: (takes no version|is needed)/,
+      );
+    }
+    return { release, node };
+  };
   const hosts = [await start(releases[0]!), await start(releases[0]!)];
   const calls: Promise<unknown>[] = [], checks: (() => void)[] = [];
   const call = (): void => {
@@ -69,11 +82,13 @@ async function trial(seed: number, isSaved: boolean): Promise<void> {
     };
     const failed = ({ code, message }: any): void => {
       const isRefused = code === "unhandled" ||
-        /Unknown version|option migrate/.test(message);
+        /Unknown version|option migrate|lacks event\.amount/.test(message);
       if (isRefused) counter.refused += amount;
       else checks.push(() => assert.match(code, /timeout|stopped|no/, message));
     };
-    const asked = node.actor("room", key).ask({ type, amount });
+    // An open tab may be from any release.
+    const { field } = below(4) === 0 ? pick(releases) : release;
+    const asked = node.actor("room", key).ask({ type, [field]: amount });
     calls.push(asked.then(answered, failed));
   };
   const traffic = async (): Promise<void> => {

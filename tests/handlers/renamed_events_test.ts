@@ -100,15 +100,15 @@ const timers = {
   ],
   "only another state handles": [0, seatOf("expire"), undefined, "buy"],
   "a child ignores": [
-    0,
+    1,
     parentOf({}, { actions: sendTo("child", { type: "poke" }, later) }),
   ],
   "a child has sent": [
-    0,
+    1,
     parentOf({ entry: sendParent({ type: "poke" }, later) }, { actions() {} }),
   ],
   "a child has raised": [
-    0,
+    1,
     parentOf({ entry: raise({ type: "poke" }, later) }, { actions() {} }),
   ],
 } as const;

@@ -240,7 +240,7 @@ testKinds(
     });
     await cluster.startHost(next, {
       ...options,
-      migrate: migrating((stored: object) => ({ ...stored, children: {} })),
+      migrate: migrating((stored) => ({ ...stored, children: {} })),
     });
     await cluster.settle(first);
     for (const n of upTo(400)) {

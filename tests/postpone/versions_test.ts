@@ -81,13 +81,7 @@ testKinds(
   movingKinds,
   "waiting events outlast a migrate that builds a new state, and keep their fields",
   async (cluster) => {
-    type Stored = {
-      value: unknown;
-      context: { log: unknown };
-      children: object;
-      timers: unknown[];
-    };
-    const migrate = migrating(({ value, context, children }: Stored) => ({
+    const migrate = migrating(({ value, context, children }) => ({
       value,
       context: { entries: context.log },
       children,

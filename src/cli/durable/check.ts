@@ -60,9 +60,10 @@ export async function typesOf(
 }
 
 function printReport(
-  { type, actors, misfits, reasons, additions, doubts, warnings }: TypeReport,
+  report: TypeReport,
   isWoken: boolean,
 ): void {
+  const { type, actors, misfits, reasons, additions, doubts } = report;
   const count = actors.toLocaleString("en");
   const summary = misfits === 0
     ? `${count} fit`
@@ -75,7 +76,11 @@ function printReport(
   const sections = [
     [when, additions],
     ["these fit, but may wait for ever, so check them yourself", doubts],
-    ["these fit, but their data would change", warnings ?? []],
+    ["these fit, but their data would change", report.warnings ?? []],
+    [
+      "these fit, but lack fields that new actors have. Add them in `migrate` or a schema",
+      report.lacking ?? [],
+    ],
   ] as const;
   for (const [title, found] of sections) {
     if (found.length > 0) console.log(printable(`${type}: ${title}`));

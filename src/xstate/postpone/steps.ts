@@ -13,7 +13,8 @@ import {
   type MachineSnapshot,
   postponesByName,
 } from "./selection.ts";
-import { withoutReply } from "../requests.ts";
+import { requestFor, withoutReply } from "../requests.ts";
+import { expectOwnEvent } from "../unhandled_timers.ts";
 import { stepping } from "../stray_promises.ts";
 import { recorderOf } from "../witness.ts";
 import { stateOf } from "../actor_state.ts";
@@ -45,13 +46,17 @@ export function watchPostponed(ref: object, events: PostponedEvents): void {
   const stepped = (event: Event): void => {
     if (!isStepwise && actor === events.root) events.host.stepped?.(event);
   };
-  const run = ({ postponed: { event }, redirects }: Release): void => {
+  const run = ({ postponed, redirects }: Release): void => {
+    const { event, sent, answer } = postponed;
     if (redirects.length > 0) {
       // The target must not answer, since the event has its own step later.
       const redirect = (): void => step(withoutReply(event), true);
       taking(redirects, actor._snapshot, redirect);
       if (events.pausesRedirects(actor)) resumeLater(actor);
       return;
+    }
+    if (!sent && !answer && !requestFor(event)) {
+      expectOwnEvent(ref as never, event);
     }
     step(event);
     stepped(event);

@@ -180,7 +180,7 @@ export class Society {
       }, and has a delay of ${delayMs} ms`,
     );
     // The machine of a rollback can't continue what the present one has run.
-    const migrate = migrating((state: unknown) => {
+    const migrate = migrating((state) => {
       if (!fits) throw new Error("written by a later version");
       return state;
     });
