@@ -7,6 +7,7 @@ import { MemoryStore } from "../../src/durable/mod.ts";
 import { simulationWithContexts } from "../node/tenant_stage.ts";
 import { eventually } from "../support/eventually.ts";
 import { liveMb } from "../support/heap.ts";
+import { sampleOf } from "../support/sim_scenario.ts";
 
 Deno.test("saved actors free their requests, even if a timer was set within one", async () => {
   await using node = await startNode({
@@ -142,7 +143,7 @@ const uses: readonly (readonly [what: string, call: Call])[] = [
   ],
 ];
 
-for (const [what, call] of uses) {
+for (const [what, call] of sampleOf("uses of requests", uses, 5)) {
   Deno.test(`${what} keep no requests in memory`, async () => {
     const sim = simulationWithContexts(),
       durable = { store: new MemoryStore() };

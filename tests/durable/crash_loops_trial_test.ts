@@ -5,7 +5,7 @@ import { simulation } from "rookery/sim";
 import { fromCallback, setup } from "xstate";
 import { findHeldBack, retryOf } from "../../src/durable/operate/retry.ts";
 import { type RunningNode, runNode } from "../../src/node.ts";
-import { sceneSeed } from "../support/sim_scenario.ts";
+import { sceneSeed, someOf } from "../support/sim_scenario.ts";
 import { mortalStore } from "../support/store_link.ts";
 import { counter, keysUpTo } from "./fleet.ts";
 
@@ -147,7 +147,7 @@ Deno.test("three slow poisons are parked within 25 deaths, and no other work is"
   assert(loop.deaths <= 25, `${loop.deaths} deaths`);
 });
 
-for (const policy of [{}, { concurrency: 3 }]) {
+for (const policy of someOf("paused policies", [{}, { concurrency: 3 }])) {
   Deno.test(`with the policy ${JSON.stringify(policy)}, a pause is explained, holds up no new actor, and ends with a retry`, async () => {
     const loop = new CrashLoop(), { sim } = loop;
     loop.policy = policy;

@@ -16,6 +16,7 @@ import { needs } from "../support/needs.ts";
 import { PostgresServer } from "../support/postgres.ts";
 import { keysUpTo } from "./fleet.ts";
 import { migrating } from "../support/migrations.ts";
+import { sampleOf } from "../support/sim_scenario.ts";
 
 async function host(
   store: string,
@@ -164,7 +165,7 @@ const checks = Object.entries({
 
 Deno.test("applications on SQLite", async (t) => {
   const folder = await Deno.makeTempDir();
-  for (const [name, check] of checks) {
+  for (const [name, check] of sampleOf("applications", checks, 2)) {
     await t.step(name, () => check(`${folder}/${check.name}.db`));
   }
   await Deno.remove(folder, { recursive: true });

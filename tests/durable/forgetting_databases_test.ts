@@ -11,6 +11,7 @@ import { needs } from "../support/needs.ts";
 import { PostgresServer } from "../support/postgres.ts";
 import { churnDatabase, churnMemory, rowCounts, startAt } from "./churn.ts";
 import { appendOf } from "./append_of.ts";
+import { someOf } from "../support/sim_scenario.ts";
 
 /** More than a page of the cleaner, in each half. tests/bench/forgetting_bench.ts has 100,000. */
 const ACTORS = 1_100;
@@ -84,7 +85,7 @@ async function afterRelease(store: string, folder: string): Promise<void> {
 Deno.test("forgotten actors leave nothing in memory", () =>
   churnMemory(ACTORS));
 
-for (const name of ["SQLite", "PostgreSQL"]) {
+for (const name of someOf("years", ["SQLite", "PostgreSQL"])) {
   const ignore = name === "PostgreSQL" && needs("postgres");
   Deno.test(`years on ${name}`, { ignore }, async (t) => {
     await using stack = new AsyncDisposableStack();

@@ -10,6 +10,7 @@ import { patienceMs, RunningProcess } from "../support/netns_process.ts";
 import { PostgresServer } from "../support/postgres.ts";
 import { desk } from "./desk.ts";
 import { keysUpTo } from "./fleet.ts";
+import { someOf } from "../support/sim_scenario.ts";
 
 const program = fileURLToPath(new URL("late_replica.ts", import.meta.url));
 const lacksPostgres = needs("postgres");
@@ -67,7 +68,7 @@ const visitor = createMachine({
   },
 });
 
-for (const kind of ["SQLite", "PostgreSQL"]) {
+for (const kind of someOf("late replies", ["SQLite", "PostgreSQL"])) {
   const ignore = kind === "PostgreSQL" && lacksPostgres;
   const newStore = (name: string) =>
     kind === "SQLite" ? `${folder}/${name}.db` : server.newSchema();

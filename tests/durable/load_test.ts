@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { type Append, MemoryStore } from "rookery/durable";
-import { isFullRun } from "../support/sim_scenario.ts";
+import { isFullRun, someOf } from "../support/sim_scenario.ts";
 import { Fleet, keysUpTo } from "./fleet.ts";
 
 /** More than the 1,024 messages that may wait for one actor, and the 1,000 senders that it remembers. */
@@ -26,7 +26,7 @@ Deno.test(`one step sends to ${recipients} actors, and each of them answers once
   assert.ok(fleet.calls.load! < 1.2 * recipients, `${fleet.calls.load} loads`);
 });
 
-for (const isConnected of [true, false]) {
+for (const isConnected of someOf("at rest", [true, false])) {
   Deno.test(`subscribers and long work read no states at rest (${isConnected ? "" : "un"}connected)`, async () => {
     const fleet = new Fleet(isConnected);
     const [a, b] = await fleet.several(3);

@@ -11,6 +11,7 @@ import { createMachine, fromPromise } from "xstate";
 import { ran } from "../cli/client_world.ts";
 import { eventually } from "../support/eventually.ts";
 import { patienceMs } from "../support/netns_process.ts";
+import { someOf } from "../support/sim_scenario.ts";
 
 /** Longer than a trial, so that only a pause finds the culprit. */
 const POISON_MS = 12_000;
@@ -108,7 +109,7 @@ Deno.test("harmless jobs under a limit outlast 30 crashes with another cause", a
   assert.equal((await jobs.having("done")).length, 3);
 });
 
-for (const end of ["deleted", "cancelled"]) {
+for (const end of someOf("ends of poison", ["deleted", "cancelled"])) {
   Deno.test(`a paused job keeps its place until it is ${end}`, async () => {
     using jobs = replica(new MemoryStore());
     await jobs.start("poison");

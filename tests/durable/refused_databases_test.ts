@@ -15,6 +15,7 @@ import { needs } from "../support/needs.ts";
 import { patienceMs } from "../support/netns_process.ts";
 import { PostgresServer, sql } from "../support/postgres.ts";
 import { hostInvoices } from "./refused_shop.ts";
+import { someOf } from "../support/sim_scenario.ts";
 
 const patient = { timeoutMs: patienceMs };
 
@@ -96,10 +97,14 @@ async function openShop(
   };
 }
 
-for (const kind of ["SQLite", "PostgreSQL"]) {
+const kinds = ["SQLite", "PostgreSQL"];
+
+for (const kind of kinds) {
   const ignore = kind !== "SQLite" && needs("postgres");
-  const test = (name: string, fn: () => Promise<void>) =>
+  const test = (name: string, fn: () => Promise<void>) => {
+    if (!someOf(name, kinds).includes(kind)) return;
     Deno.test(`${kind}: ${name}`, { ignore }, fn);
+  };
 
   test("without a name the command counts by type, and only a misspelt type is an error", async () => {
     await using shop = await openShop(kind);

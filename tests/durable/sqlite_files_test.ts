@@ -16,6 +16,7 @@ import { eventually } from "../support/eventually.ts";
 import { needsLinux } from "../support/system.ts";
 import { RunningProcess } from "../support/netns_process.ts";
 import { appendOf } from "./append_of.ts";
+import { someOf } from "../support/sim_scenario.ts";
 
 /** A store, and another process on its file. */
 class Scene implements AsyncDisposable {
@@ -114,7 +115,7 @@ const others: Record<string, (scene: Scene) => Promise<void>> = {
 };
 
 for (const [what, act] of Object.entries(others)) {
-  for (const next of ["writes", "closes"]) {
+  for (const next of someOf(what, ["writes", "closes"])) {
     test(`a store that ${next} after its log was deleted loses nothing if another process ${what}`, async (scene) => {
       await scene.loseLog();
       assert(!fs.existsSync(`${scene.file}-wal`));

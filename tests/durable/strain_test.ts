@@ -3,6 +3,7 @@ import { type Append, MemoryStore } from "rookery/durable";
 import { assign, createMachine, fromPromise } from "xstate";
 import { intercepted } from "../support/store_link.ts";
 import { Fleet, type FleetNode, keysUpTo } from "./fleet.ts";
+import { someOf } from "../support/sim_scenario.ts";
 
 /** Nodes whose store takes `delayMs` for each call. */
 function slowFleet(
@@ -19,7 +20,7 @@ function slowFleet(
   return fleet;
 }
 
-for (const delayMs of [500, 1_500]) {
+for (const delayMs of someOf("slow stores", [500, 1_500])) {
   Deno.test(`on a store that takes ${delayMs} ms, only the work of a killed node repeats`, async () => {
     let isSlow = false;
     const fleet = slowFleet(() => isSlow ? delayMs : 0);

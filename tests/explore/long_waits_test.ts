@@ -8,7 +8,7 @@ import assert from "node:assert/strict";
 import { fromPromise } from "xstate";
 import { startNode } from "../../mod.ts";
 import { Run, type Test } from "../../src/explore/run.ts";
-import { scenario } from "../support/sim_scenario.ts";
+import { scenario, someOf } from "../support/sim_scenario.ts";
 import { type ExploreHost, SeededRandom } from "../../src/sim/mod.ts";
 import { failureOf, machine, outputOf, shop, testOf } from "./shop.ts";
 
@@ -212,7 +212,7 @@ Deno.test("several nodes that run for an hour get advice, once for a search", as
 const kinds = { named: null, "in-memory": { store: false }, durable: {} };
 const never = () => assert.fail("Not yet");
 
-for (const [kind, options] of Object.entries(kinds)) {
+for (const [kind, options] of someOf("advised kinds", Object.entries(kinds))) {
   Deno.test(`more time is advised only while an actor (${kind}) has a timer`, async () => {
     const src = fromPromise(() => new Promise(() => {}));
     const states = {

@@ -5,7 +5,7 @@ import { type DurableStore, fromSteps, MemoryStore } from "rookery/durable";
 import { serve } from "rookery/serve";
 import { simulation } from "rookery/sim";
 import { type AnyStateMachine, createMachine } from "xstate";
-import { scenario } from "../support/sim_scenario.ts";
+import { sampleOf, scenario, someOf } from "../support/sim_scenario.ts";
 import { fake, nextTask } from "./fakes.ts";
 
 const kinds = {
@@ -54,7 +54,7 @@ async function run(
 }
 
 for (const style of ["FakeTime", "Vitest"] as const) {
-  for (const kind of Object.keys(kinds) as Kind[]) {
+  for (const kind of sampleOf(style, Object.keys(kinds) as Kind[], 2)) {
     Deno.test(`${style}, ${kind}: a caller sees each delay end at its millisecond`, async () => {
       const delays = [1, 50, 2_500, 60_000, 3_600_000];
       using time = fake(style);
@@ -97,7 +97,7 @@ for (const style of ["FakeTime", "Vitest"] as const) {
     );
   }
 
-  for (const kind of ["saved", "durable"] as const) {
+  for (const kind of someOf(style, ["saved", "durable"] as const)) {
     Deno.test(`${style}, ${kind}: a delay outlasts a restart`, async () => {
       using time = fake(style);
       const store = new MemoryStore(), machine = relay([60_000]);

@@ -17,6 +17,7 @@ import {
   values,
   Worlds,
 } from "./worlds.ts";
+import { someOf } from "../support/sim_scenario.ts";
 
 /** Two nodes in one overlay. The second one subscribes to `chat`. */
 async function pair(world: Worlds, more = {}) {
@@ -150,7 +151,7 @@ Deno.test("events published during a partition of 35 s or two minutes arrive aft
 });
 
 Deno.test("events published during a partition arrive even if members rarely send digests", async () => {
-  for (const gossip_round_every of [2, 10, 30]) {
+  for (const gossip_round_every of someOf("rare digests", [2, 10, 30])) {
     await using world = new Worlds();
     const { one, received } = await pair(world, {
       gossip_round_every,

@@ -15,7 +15,7 @@ import {
   sendTo,
   spawnChild,
 } from "xstate";
-import { sampleOf } from "../support/sim_scenario.ts";
+import { someOf } from "../support/sim_scenario.ts";
 import { kinds, name, storedKinds, testKinds, upTo } from "./cluster.ts";
 import {
   answer,
@@ -982,7 +982,7 @@ const settings = ["its own", "another"].flatMap((place) =>
 );
 
 for (const [sentence, each] of Object.entries(cases)) {
-  for (const [kind, place] of sampleOf(sentence, settings, 2)) {
+  for (const [kind, place] of someOf(sentence, settings)) {
     testKinds([kind], `${sentence}, from ${place} node`, async (cluster) => {
       const { host, caller } = await cluster.run(each.machine(), each.options);
       const actor = cluster.actorAt(place === "another" ? caller : host);

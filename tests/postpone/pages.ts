@@ -320,7 +320,7 @@ export function testPages(
   const all = kinds.flatMap((kind) => some.map((way) => ({ kind, way })));
   for (const { kind, way } of someOf(sentence, all)) {
     Deno.test(`${sentence} (${kind}, ${way})`, async () => {
-      await using cluster = new Cluster(kind);
+      await using cluster = new Cluster(kind, { connectsDirectly: true });
       const site = new Site(cluster, way);
       try {
         await test(site, cluster);

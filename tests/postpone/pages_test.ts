@@ -787,7 +787,10 @@ Deno.test("a client's Idempotency-Key is kept by time, apart from the same id in
     assert.equal(copies(), 2);
   }));
 
-for (const [count, chars] of [[2_048, 10], [205, 20_000]] as const) {
+for (const [count, chars] of someOf(
+  "open attempts",
+  [[2_048, 10], [205, 20_000]] as const,
+)) {
   testPages(
     ["durable"],
     `a server keeps open only ${count} of a user's attempts with ${chars} characters, and all get their answer`,

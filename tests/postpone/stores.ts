@@ -1,5 +1,5 @@
 /**
- * Runs a test of durable actors on each kind of store.
+ * Runs a test of durable actors on each kind of store. The gate takes memory and one of the databases.
  *
  * @module
  */
@@ -8,6 +8,7 @@ import { needs } from "../support/needs.ts";
 import { PostgresServer } from "../support/postgres.ts";
 import { Cluster, type ClusterOptions } from "./cluster.ts";
 import { Database } from "./database.ts";
+import { someOf } from "../support/sim_scenario.ts";
 
 /** `source` is the path or the URL of the database, unless that is in memory. */
 export function testStores(
@@ -19,23 +20,23 @@ export function testStores(
     await using cluster = new Cluster("durable", options);
     await test(cluster);
   });
-  Deno.test(`${sentence} (SQLite)`, async () => {
-    const folder = await Deno.makeTempDir();
-    try {
-      const file = `${folder}/actors.db`;
-      await using database = new Database(() => new SqliteStore(file));
+  for (const name of someOf(sentence, ["SQLite", "PostgreSQL"])) {
+    const ignore = name === "PostgreSQL" && needs("postgres");
+    Deno.test(`${sentence} (${name})`, { ignore }, async () => {
+      await using made = new AsyncDisposableStack();
+      const source = name === "PostgreSQL"
+        ? await made.use(await PostgresServer.start()).newSchema()
+        : `${
+          made.adopt(
+            await Deno.makeTempDir(),
+            (folder) => Deno.remove(folder, { recursive: true }),
+          )
+        }/actors.db`;
+      await using database = new Database(
+        name === "PostgreSQL" ? source : () => new SqliteStore(source),
+      );
       await using cluster = new Cluster("durable", { ...options, database });
-      await test(cluster, file);
-    } finally {
-      await Deno.remove(folder, { recursive: true });
-    }
-  });
-  const ignore = needs("postgres");
-  Deno.test(`${sentence} (PostgreSQL)`, { ignore }, async () => {
-    await using server = await PostgresServer.start();
-    const url = await server.newSchema();
-    await using database = new Database(url);
-    await using cluster = new Cluster("durable", { ...options, database });
-    await test(cluster, url);
-  });
+      await test(cluster, source);
+    });
+  }
 }

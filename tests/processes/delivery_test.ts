@@ -11,6 +11,7 @@ import {
   SHARE_MAX,
   WAITING_MAX,
 } from "../../src/protocol/messaging/backlog.ts";
+import { someOf } from "../support/sim_scenario.ts";
 
 /** Two nodes. `drops` counts the reports of both, by recipient and reason. */
 async function setUp(distribution: object = {}) {
@@ -177,7 +178,10 @@ const workers = {
 
 for (const [kind, worker] of Object.entries(workers)) {
   for (
-    const [count, from] of [[1, "front"], [2, "front"], [2, "back"]] as const
+    const [count, from] of someOf(
+      `bad jobs ${kind}`,
+      [[1, "front"], [2, "front"], [2, "back"]] as const,
+    )
   ) {
     Deno.test(`bad jobs cost only themselves: ${count} ${kind} workers, jobs from the ${from}`, async () => {
       await using world = await setUp();

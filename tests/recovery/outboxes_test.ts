@@ -15,7 +15,7 @@ import {
   sendTo,
 } from "xstate";
 import { range, Sites } from "./sites.ts";
-import { inFullRun } from "../support/sim_scenario.ts";
+import { inFullRun, someOf } from "../support/sim_scenario.ts";
 
 /** An outbox has room for three of these. */
 const text = "x".repeat(300_000);
@@ -53,7 +53,7 @@ function hostCloud(node: Node): readonly number[] {
   return arrived;
 }
 
-for (const length of [2, 5]) {
+for (const length of someOf("circles", [2, 5])) {
   Deno.test(`${length} full actors in a circle pass all events on, in order`, async () => {
     await using all = new Sites();
     const nodes: Node[] = [], arrived = range(length).map((): number[] => []);

@@ -8,7 +8,7 @@ import { SeededRandom } from "rookery/sim";
 import { assign, createMachine } from "xstate";
 import { Cluster, movingKinds, name, upTo } from "../postpone/cluster.ts";
 import { testStores } from "../postpone/stores.ts";
-import { isFullRun } from "../support/sim_scenario.ts";
+import { isFullRun, someOf } from "../support/sim_scenario.ts";
 import { failure, intercepted, lostAnswer } from "../support/store_link.ts";
 
 const add = (text: string) => ({ type: "add", text });
@@ -172,7 +172,7 @@ for (const kind of ["keyed", "saved"] as const) {
   });
 }
 
-for (const kind of movingKinds) {
+for (const kind of someOf("undecided retries", movingKinds)) {
   Deno.test(`a retry that its lane can no longer decide rejects as uncertain (${kind})`, async () => {
     await using cluster = new Cluster(kind);
     using site = await siteOn(cluster);

@@ -5,6 +5,7 @@ import { textOfRun } from "../../src/sim/run_link.ts";
 import { Cluster } from "../../docs/tour/cluster.ts";
 import { story } from "../../docs/tour/page/story.ts";
 import type { ClusterView } from "../../docs/tour/view.ts";
+import { isFullRun } from "../support/sim_scenario.ts";
 
 const steps = [
   { atMs: 4_000, what: "grind" },
@@ -41,7 +42,7 @@ Deno.test("what is done to a cluster can be repeated from its list of steps", as
 
 Deno.test("every step of the story shows its result, whatever the seed", async () => {
   let cluster: Cluster;
-  await forEachSeed(3, async (seed) => {
+  await forEachSeed(isFullRun ? 3 : 1, async (seed) => {
     cluster = new Cluster({ seed });
     await cluster.advance(2_500 + 700 * seed);
     for (const { title, acts } of story) {

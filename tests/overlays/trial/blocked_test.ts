@@ -17,7 +17,7 @@ import {
 } from "rookery";
 import { type Simulation, simulation } from "rookery/sim";
 import * as fc from "fast-check";
-import { isFullRun } from "../../support/sim_scenario.ts";
+import { isFullRun, someOf } from "../../support/sim_scenario.ts";
 import { Run } from "./run.ts";
 import { key, multicast } from "../worlds.ts";
 
@@ -125,7 +125,7 @@ const senders: Readonly<Record<string, NodeSettings>> = {
 };
 
 for (const [name, settings] of Object.entries(senders)) {
-  for (const code of ["no_route", "permission_denied"] as const) {
+  for (const code of someOf(name, ["no_route", "permission_denied"] as const)) {
     Deno.test(`a firewall that causes ${code} in ${name} is one problem, which ends with it`, async () => {
       const sim = simulation({ seed: 1 }), host = sim.host("10.0.0.1");
       const lines: string[] = [];
