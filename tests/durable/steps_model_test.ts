@@ -25,13 +25,26 @@ async function check(seed: number, plan: Plan) {
 
 scenario("random functions keep the rules of steps", async (seed) => {
   await check(seed, planOf(seed));
-}, { count: 160, known: [3816, 11610, 3280806005] });
+}, { count: 160, known: [289, 372, 3816, 11610, 3280806005] });
 
 scenario("requeued functions keep the rules of steps", async (seed) => {
   const plan = planOf(seed);
   const policy = { attempts: 3, ...plan.policy, concurrency: 1, requeue: true };
   await check(seed, { ...plan, policy });
 }, { count: 80, known: [2566760509] });
+
+scenario(
+  "a later run that returns without any step keeps the rules of steps",
+  async (seed) => {
+    const plan = planOf(seed), quitsAt = 2 + seed % 3;
+    const faults = [
+      { after: 1 + seed % 7, how: "kill" as const },
+      ...plan.faults,
+    ];
+    await check(seed, { ...plan, faults, awaitsAll: true, quitsAt });
+  },
+  { count: 96 },
+);
 
 scenario(
   "a function keeps the rules of steps if it is interrupted at any point",

@@ -12,8 +12,8 @@ import { Shop } from "./steps_shop.ts";
 
 const HOUR_MS = 3_600_000;
 
-Deno.test("a plain sequence costs one write for each step, and a slow step one more", async () => {
-  for (const [ms, expected] of [[1_900, 5], [60_000, 10]]) {
+Deno.test("a plain sequence costs one write for each step and one for its beginning, and a slow step one more", async () => {
+  for (const [ms, expected] of [[1_900, 6], [60_000, 11]]) {
     await using shop: Shop = new Shop(async ({ step }) => {
       for (const name of "abcde") await step(name, shop.work(name, ms));
     });
@@ -211,7 +211,7 @@ Deno.test("while running steps finish after a failure, no pause goes on and no s
     "ship",
     5_000,
   );
-  assert.deepEqual(shop.ran, ["pausing", "bad", "slow", "no step"]);
+  assert.deepEqual(shop.ran, ["no step", "pausing", "bad", "slow"]);
   const { text, steps } = await shop.sim.settle(ship.waiting());
   assert.match(text, /^Parked.*failed: bad failed/);
   assert.deepEqual(
@@ -246,14 +246,15 @@ Deno.test("a step that has waited for the lease starts once that is renewed", as
   assert.deepEqual(shop.ran, ["a", "a"]);
 });
 
-Deno.test("a refunded trip is booked again only if a parallel error is thrown unchanged, and after a warning", async () => {
+Deno.test("a refunded trip is booked again only if a parallel error is thrown before the refund has ended, and after a warning", async () => {
   for (
-    const [carMs, wraps, again, warning] of [
-      [1, false, "", undefined],
-      [500, true, "", undefined],
+    const [carMs, end, again, warning] of [
+      [1, "rethrows", "", undefined],
+      [500, "wraps", "", undefined],
+      [500, "rethrows", "", undefined],
       [
         500,
-        false,
+        "hurries",
         "hotel,confirm",
         /repeats \\"hotel\\", although \\"refund\\" followed/,
       ],
@@ -266,14 +267,15 @@ Deno.test("a refunded trip is booked again only if a parallel error is thrown un
           step("hotel", shop.work("hotel")),
         ]);
       } catch (cause) {
-        await step("refund", shop.work("refund"));
-        throw wraps ? new Error("Refunded", { cause }) : cause;
+        const refund = step("refund", shop.work("refund"), { optional: true });
+        if (end !== "hurries") await refund;
+        throw end === "wraps" ? new Error("Refunded", { cause }) : cause;
       }
       await step("confirm", shop.work("confirm"));
     });
     await shop.retried("hotel");
-    // The replay has waited a second for the refund.
-    await shop.sim.advanceAsync(1_000);
+    // The replay has waited for the refund.
+    await shop.sim.advanceAsync(2_000);
     assert.equal(shop.ran.join(), again);
     assert.doesNotMatch(shop.reported("store_warning").join(), /doesn't call/);
     assert.match(shop.reported("store_warning")[0] ?? "", warning ?? /^$/);

@@ -1,7 +1,8 @@
 /**
- * Work is interrupted in a random step, and its next run refuses at a random place. The actor is parked if and only if
- * that place lies before a step that has begun. A deployment may have renamed or removed finished steps meanwhile.
- * No step that has succeeded runs again.
+ * Work is interrupted in a random step, and its next run refuses or returns at a random place. A refusal parks the actor if
+ * and only if that place lies before a step that has begun. A return does so if the run has called no step, unless all begun
+ * ones have failed. A deployment may have renamed or removed finished steps meanwhile. Only a `retry()` after that parking
+ * accepts the end, and no step that has succeeded runs again.
  */
 import assert from "node:assert/strict";
 import { fromHandlers } from "rookery";
@@ -9,11 +10,10 @@ import { forEachSeed } from "rookery/sim";
 import { Cluster, upTo } from "../postpone/cluster.ts";
 import { seedsOf } from "../support/sim_scenario.ts";
 
-const name =
-  "a later run's refusal parks work only before a step that has begun";
+const name = "a later run's end parks work only before a step that has begun";
 
 Deno.test(name, async () => {
-  await forEachSeed(seedsOf(name, { count: 96 }), async (seed) => {
+  await forEachSeed(seedsOf(name, { count: 128 }), async (seed) => {
     await using cluster = new Cluster("durable", { seed });
     const { random } = cluster.sim.host("10.0.9.9");
     const below = (end: number) => random.bytes(1)[0]! % end;
@@ -29,6 +29,8 @@ Deno.test(name, async () => {
         at < brokenAt ? [[it], [it], [`${it} renamed`], []][below(4)]! : it
       )
     );
+    const refuses = below(2) === 0, isSpent = !isKilled && below(2) === 0;
+    const policy = isSpent ? { attempts: 1 } : {};
     const succeeded: string[] = [];
     let isLater = false;
     const perform = (step: string) => {
@@ -40,26 +42,37 @@ Deno.test(name, async () => {
       work: {
         async pay({ step, refuse }) {
           for (const names of isLater ? later : stages) {
-            await Promise.all(names.map((it) => step(it, () => perform(it))));
+            await Promise.all(
+              names.map((it) => step(it, () => perform(it), policy)),
+            );
           }
-          return refuse("closed");
+          return refuses ? refuse("closed") : "closed";
         },
       },
     });
 
-    const { host, actor } = await cluster.run(machine);
-    const asked = actor.ask({ type: "pay" }, { id: "1", timeoutMs: 60_000 });
-    // A step is recorded as running after two seconds.
-    await cluster.advance(isKilled ? 3_000 : 500);
+    let { host, actor } = await cluster.run(machine);
+    const ask = () =>
+      actor.ask({ type: "pay" }, { id: "1", timeoutMs: 60_000 })
+        .catch(({ reason, code }) => reason ?? code);
+    const retry = () =>
+      cluster.settle<unknown>(Object(host.actor("desk", "1")).retry());
+    void ask();
+    await cluster.advance(500);
     isLater = true;
     if (isKilled) {
       cluster.kill(host);
-      await cluster.startHost(machine);
+      host = await cluster.startHost(machine);
+    } else if (isSpent) await retry();
+    const haveAllFailed = !isKilled && brokenAt === 0 && stage.length === 1;
+    const parks = refuses
+      ? refusesAt <= brokenAt
+      : later.flat().length === 0 && !haveAllFailed;
+    if (parks) {
+      assert.equal(await cluster.settle(ask()), "parked");
+      await retry();
     }
-    await assert.rejects(
-      cluster.settle(asked),
-      refusesAt <= brokenAt ? { code: "parked" } : { reason: "closed" },
-    );
+    assert.equal(await cluster.settle(ask()), "closed");
     assert.deepEqual(succeeded, [...new Set(succeeded)]);
   });
 });

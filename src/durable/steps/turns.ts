@@ -23,6 +23,8 @@ export interface TurnParts {
   /** The steps that this run has called. */
   readonly called: Names;
   readonly watch: StrayWatch;
+  /** Whether a doubtful failure would apply again if the replay ended now. */
+  hasDoubt(): boolean;
   /** The replay goes on without this step. */
   skipped(name: string): void;
   /** The replay can't go on, since it has taken another way. */
@@ -106,7 +108,8 @@ export class Turns {
     // The replay has given up on a call, and the function has read what a copy lacks only afterwards.
     const owed = this.#parts.watch.missing;
     if (owed) return this.#waitFor(owed);
-    this.#endReplay();
+    if (this.#parts.hasDoubt()) this.#wait(GRACE_MS, () => this.#endReplay());
+    else this.#endReplay();
   }
 
   /** A call that an earlier run had made before it got the outcome at this place, and that this run has yet to make. */

@@ -25,6 +25,7 @@ export interface Stage {
   /** Whether the operator has mended the broken steps. */
   isMended: boolean;
   glitches: number;
+  quitsAt: number;
   /** A fault may come here. */
   point(what: string): void;
 }
@@ -43,7 +44,9 @@ export class ObservedRun {
   readonly #unstored = new Map<string, string[]>();
   /** The failure that it has just got. */
   #turnOf: Got | undefined;
-  #calls = 0;
+  /** The steps that it has called, in that order. */
+  readonly #called: string[] = [];
+  readonly #results: Promise<unknown>[] = [];
   #running = 0;
   #latestEnded = 0;
   /** Since the stop or the latest turn of the event loop. */
@@ -85,14 +88,21 @@ export class ObservedRun {
 
   async run(): Promise<void> {
     this.#log("begins");
+    const { plan, quitsAt } = this.#stage;
+    this.#oracle.hasQuit = this.#number >= quitsAt;
+    this.#oracle.latestCalls = this.#called;
+    if (this.#oracle.hasQuit) return this.#log("quits");
     try {
-      await this.#interpreter.perform(this.#stage.plan.main, new Set());
+      await this.#interpreter.perform(plan.main, new Set());
+      while (plan.awaitsAll && this.#running > 0) {
+        await Promise.allSettled(this.#results);
+      }
       if (this.#isLive && this.#stage.glitches-- > 0) throw new Error("glitch");
       if (this.#isLive) this.#log("returns");
     } catch (error) {
       if (this.#isLive) {
         this.#log(`throws ${textOf(error)}`);
-        this.#oracle.threw(error, this.#got, this.#latestEnded);
+        this.#oracle.threw(error, this.#got, this.#latestEnded, this.#called);
       }
       throw error;
     } finally {
@@ -113,14 +123,15 @@ export class ObservedRun {
       );
     }
     this.#running++;
-    const number = ++this.#calls;
+    const number = this.#called.push(name);
     const result = this.#given.step(
       name,
       ({ signal, attempt }) =>
         this.#attempt(name, step, attempt, signal, started),
       // Any step may be in a branch that loses a race, or whose sibling fails.
-      { ...step.policy, optional: true },
+      { ...step.policy, optional: !this.#stage.plan.awaitsAll },
     );
+    this.#results.push(result);
     result.then((text) => {
       this.#running--;
       this.#observe(number, name, text, false);
@@ -128,13 +139,17 @@ export class ObservedRun {
       this.#running--;
       if (error?.name !== "AbortError") {
         this.#failed(number, name, error, causes);
+      } else if (this.#oracle.latestCalls === this.#called) {
+        // What it calls while it unwinds doesn't count.
+        this.#oracle.latestCalls = [...this.#called];
       }
     });
     return result;
   }
 
   #noteCall(name: string, causes: Causes) {
-    const { depended, followed, finished } = this.#oracle;
+    const { depended, followed, finished, called } = this.#oracle;
+    called.add(name);
     if (this.#turnOf) {
       this.#turnOf.isAnswered = true;
       depended.add(this.#turnOf.text);
@@ -168,6 +183,7 @@ export class ObservedRun {
       text = `${name}#${before + 1}`;
     const fails = step.fails === BROKEN ? !stage.isMended : before < step.fails;
     this.#log(`starts ${text}`);
+    oracle.checkDoubt(name, this.#called);
     const attempt = oracle.start(name, step, number, replica, signal);
     for (const failed of this.#unstored.get(name) ?? []) {
       oracle.followed.add(failed);
@@ -212,7 +228,7 @@ export class ObservedRun {
         name,
         text,
         error,
-        calls: this.#calls,
+        calls: this.#called.length,
         isBeside,
         isAnswered: false,
       },

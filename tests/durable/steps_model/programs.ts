@@ -82,6 +82,10 @@ export interface Plan {
   readonly faults: { after: number; readonly how: Fault }[];
   /** Whether the operator uses `retry({ step })`. */
   readonly namesSteps: boolean;
+  /** Whether the function waits for all steps at its end, so that none needs to be optional. */
+  readonly awaitsAll?: boolean;
+  /** From the run with this number on, it returns before any step, until an operator has mended it. */
+  readonly quitsAt?: number;
 }
 
 /** As `fails`: until an operator has mended the step. */

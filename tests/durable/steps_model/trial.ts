@@ -16,6 +16,7 @@ export class Trial implements Stage {
   readonly oracle: Oracle;
   isMended = false;
   glitches: number;
+  quitsAt: number;
   /** How many points it has passed at which a fault could come. */
   points = 0;
   readonly #cluster: Cluster;
@@ -24,6 +25,8 @@ export class Trial implements Stage {
   /** Whether faults may come, and the one that has come and is not dealt with yet. */
   #isArmed = false;
   #fault: Fault | undefined;
+  /** The number of the first run after the operator has accepted that the function quits. */
+  #acceptedAt: number | undefined;
   /** How things stood when the actor was last parked. */
   #parked: {
     starts: number;
@@ -36,6 +39,7 @@ export class Trial implements Stage {
     this.seed = seed;
     this.plan = plan;
     this.glitches = plan.glitches;
+    this.quitsAt = plan.quitsAt ?? Infinity;
     this.#dice = dice(seed + 2);
     this.#cluster = new Cluster(seed, plan.latencyMs);
     this.#cluster.written = (method) => this.point(method);
@@ -145,6 +149,9 @@ export class Trial implements Stage {
     const waiting = await sim.settle(this.#actor.waiting());
     const error = "error" in waiting ? waiting.error! : "";
     oracle.log(waiting.text);
+    if (oracle.hasQuit) return await this.#answerQuit(error);
+    const [, kept] = /"(.*?)" of \S+ stays failed/.exec(error) ?? [];
+    if (kept) return await this.#answerKept(kept, waiting);
     const isStray = /another way/.test(error);
     const final = oracle.history.findLast((each) =>
       each.hasFailed && each.isAnswered
@@ -177,12 +184,46 @@ export class Trial implements Stage {
       oracle.round > 7 ||
       isStuck && (isStray || !this.plan.namesSteps || !final)
     ) return false;
-    const step = isStuck ? final!.name : undefined, { runs } = oracle;
+    const step = isStuck ? final!.name : undefined;
+    this.isMended ||= oracle.round > 0 || this.#dice.pick(true, true, false);
+    return await this.#retry(step);
+  }
+
+  /** The actor is parked because its function has quit. The operator mends the function, or accepts that. */
+  #answerQuit(error: string): Promise<boolean> {
+    const { oracle } = this;
+    oracle.expect(
+      /returns without calling/.test(error) && oracle.hasOpenStep("possibly") &&
+        oracle.runs !== this.#acceptedAt,
+      "begun",
+      `parked without need: ${error}`,
+    );
+    if (this.#dice.chance(0.5)) this.quitsAt = Infinity;
+    else this.#acceptedAt = oracle.runs + 1;
+    return this.#retry();
+  }
+
+  /** The actor is parked because this step's failure applies again. The operator retries it, with or without that name. */
+  async #answerKept(name: string, { step }: Waiting): Promise<boolean> {
+    const { oracle } = this;
+    if (!oracle.isForced) oracle.kept(name);
+    oracle.expect(
+      step?.name === name && step.canRetry,
+      "seen",
+      `${name} is not named`,
+    );
+    this.#parked = undefined;
+    this.isMended = true;
+    if (oracle.round > 5) return false;
+    return await this.#retry(this.plan.namesSteps ? name : undefined);
+  }
+
+  async #retry(step?: string): Promise<boolean> {
+    const { oracle } = this, { sim } = this.#cluster, { runs } = oracle;
     if (step !== undefined) {
       oracle.isForced = true;
       oracle.followed.delete(step);
     }
-    this.isMended ||= oracle.round > 0 || this.#dice.pick(true, true, false);
     oracle.round++;
     oracle.log(`retry(${step ?? ""})`);
     await sim.settle(this.#actor.retry(step === undefined ? {} : { step }));
@@ -236,6 +277,12 @@ export class Trial implements Stage {
 
   async #checkEnd() {
     const { oracle } = this, { sim, replicas, warnings } = this.#cluster;
+    oracle.expect(
+      !oracle.hasQuit || this.#fault === "delete" || this.#acceptedAt ||
+        oracle.isForced || !oracle.hasOpenStep("surely"),
+      "begun",
+      "the function has quit after a step, and wasn't parked",
+    );
     // Shows what a stopped function, or a replica without its store, still does.
     await sim.advanceAsync(replicas.some(({ isCut }) => isCut) ? 7_000 : 600);
     const isUnwound = () => !this.#runs.some((run) => run.isUnwinding);
