@@ -379,13 +379,58 @@ for (const optional of [false, true]) {
         throw error;
       }
     });
-    assert.match(await it.outcome(), /^parked: .*book has failed/);
+    const stays =
+      /^parked: .*"book" .* stays failed, since "refund" .*book has failed/;
+    assert.match(await it.outcome(), stays);
     await it.replace("stop");
-    assert.match(await it.retry(), /^parked: .*book has failed/);
+    assert.match(await it.retry(), stays);
     assert.equal(it.ran.join(), "pay,book,refund");
-    assert.match(it.warnings, /"book" .* stays failed/);
     assert.equal(await it.retry({ step: "book" }), "pay,book");
     assert.doesNotMatch(it.warnings, /repeats|without calling/);
+  };
+}
+
+cases[
+  "a failure that applies again parks a function that its copy leads astray"
+] = async (it) => {
+  class Declined extends Error {}
+  await it.start("workflow", async ({ step }) => {
+    const pay = step("pay", it.work("pay", { ms: 100 }));
+    try {
+      await step("book", () => Promise.reject(new Declined()));
+    } catch (error) {
+      await pay;
+      if (!(error instanceof Declined)) return step("bus", it.work("bus"));
+      await step("refund", it.work("refund"));
+      throw error;
+    }
+  });
+  assert.match(await it.outcome(), /^parked: .* stays failed/);
+  assert.match(
+    await it.retry(),
+    /^parked: .* called "refund", and now calls "bus"/,
+  );
+  assert.equal(it.ran.join(), "pay,refund");
+};
+
+for (const goesOn of [false, true]) {
+  cases[
+    `after a refund, the loser of a race doesn't win the retry and ${
+      goesOn ? "go on" : "return"
+    }`
+  ] = async (it) => {
+    await it.start("workflow", async ({ step }) => {
+      const winner = await Promise.race([
+        step("train", it.work("train", { fails: 1 }), { optional: true }),
+        step("bus", it.work("bus", { ms: 100 }), { optional: true }),
+      ]).catch(async (error) => {
+        await step("refund", it.work("refund"));
+        throw error;
+      });
+      return goesOn ? step("ticket", it.work("ticket")) : winner;
+    });
+    assert.match(await it.outcome(), /^parked: .*"train" .* stays failed/);
+    assert.equal(it.ran.join(), "train,bus,refund");
   };
 }
 
@@ -450,3 +495,89 @@ for (const attempts of [undefined, 2]) {
     assert.match(await it.outcome(), attempts ? /^abcd$/ : /^parked/);
   };
 }
+
+const paced = {
+  rate: { count: 1, perMs: 1_000 },
+  concurrency: 1,
+  requeue: true,
+};
+const retried = { attempts: 5, pauseMs: 10, optional: true };
+
+for (const as of ["workflow", "handler"] as const) {
+  cases[
+    `the retries of a ${as} wait for the rate, but not for a step that awaits them`
+  ] = async (it) => {
+    const times: number[] = [];
+    await it.start(as, ({ step }) => {
+      const payment = step("pay", () => {
+        times.push(it.cluster.sim.clock.nowMs());
+        return it.work("pay", { fails: 2 })();
+      }, retried);
+      return step("receipt", () => payment);
+    }, paced);
+    assert.match(
+      (await it.cluster.settle<any>(it.actor.waiting())).text,
+      /pay|receipt/,
+    );
+    assert.equal(await it.outcome(), "pay");
+    const gaps = times.slice(1).map((atMs, at) => atMs - times[at]!);
+    assert.deepEqual(gaps.map((ms) => ms >= 1_000 && ms < 3_000), [true, true]);
+  };
+}
+
+cases["under a rate, a retry wins the race against its time limit"] = async (
+  it,
+) => {
+  await it.start("workflow", ({ step }) =>
+    Promise.race([
+      step("pay", it.work("pay", { fails: 1 }), retried),
+      step("limit", it.work("limit", { ms: 30_000 }), { optional: true }),
+    ]), paced);
+  assert.deepEqual(
+    [await it.outcome(), it.ran.join()],
+    ["pay", "pay,limit,pay"],
+  );
+};
+
+cases["a retry that waits for the rate continues after a crash"] = async (
+  it,
+) => {
+  await it.start("workflow", async ({ step }) => {
+    const [paid] = await Promise.all([
+      step("pay", it.work("pay", { fails: 1 }), retried),
+      step("invoice", it.hang("invoice")),
+    ]);
+    return paid;
+  }, paced);
+  await it.replace("kill");
+  assert.equal(await it.outcome(), "pay");
+};
+
+cases[
+  "a hot reload that removes the rate starts the retries that wait for it"
+] = async (it) => {
+  const job = fromSteps(async ({ step }) => {
+    const payment = step("pay", it.work("pay", { fails: 2 }), retried);
+    return await step("receipt", () => payment);
+  });
+  it.node = await it.cluster.start({ topologies: {} });
+  it.node.host("job", job, {
+    work: { job: { ...paced, rate: { count: 1, perMs: 3_600_000 } } },
+  });
+  await it.cluster.settle(it.actor.create());
+  await it.cluster.advance(5_000);
+  assert.equal(it.ran.join(), "pay");
+  it.node.host("job", job, { replace: true });
+  assert.equal(await it.outcome(), "pay");
+};
+
+cases["with requeue false, retries keep the lock and ignore the rate"] = async (
+  it,
+) => {
+  await it.start(
+    "workflow",
+    ({ step }) => step("pay", it.work("pay", { fails: 2 }), retried),
+    { ...paced, requeue: false },
+  );
+  assert.equal(it.ran.join(), "pay,pay,pay");
+};

@@ -8,6 +8,7 @@
  */
 import type { WorkLimits, WorkPolicy } from "../../api/durable_work.ts";
 import type { QueueState } from "../../ports/queues.ts";
+import { RETRY_KEY } from "../actor/retry_tickets.ts";
 
 /** Most entries for the starts within one rate. Those that are close together count from the last of them. */
 const STEPS = 100;
@@ -29,6 +30,8 @@ export interface Grant {
   readonly lease: string;
   /** Only as long as the process with this lease hasn't taken it. */
   readonly offeredUntilMs?: number;
+  /** Only for the retry of a step, which must start before this time. See `retry_grants.ts`. */
+  readonly retryUntilMs?: number;
 }
 
 /** Keys take turns, in their order. Those that begin to wait during a lap join the next one, so that each lap ends. */
@@ -120,21 +123,34 @@ export class QueueLedger {
 
   /** How much more work may be granted for a key, or for all together. */
   room(key: string = ALL): number {
-    const { concurrency = Infinity, rate } = this.#limitsOf(key);
+    if (key.startsWith(RETRY_KEY)) return 0;
+    const { concurrency = Infinity } = this.#limitsOf(key);
     const { running } = this.#state;
-    const granted = key === ALL
+    const runs = key === ALL
+      ? running.values().reduce((sum, count) => sum + count, 0)
+      : running.get(key) ?? 0;
+    return Math.min(
+      concurrency - runs - this.#granted(key),
+      this.rateRoom(key),
+    );
+  }
+
+  /** The same if only rates count. */
+  rateRoom(key: string = ALL): number {
+    const { rate } = this.#limitsOf(key);
+    if (!rate) return Infinity;
+    const starts =
+      this.#starts.get(key)?.reduce((sum, [, count]) => sum + count, 0) ?? 0;
+    return rate.count - starts - this.#granted(key);
+  }
+
+  #granted(key: string): number {
+    return key === ALL
       ? this.places.values().reduce(
         (sum, count) => sum + count,
         this.grants.length,
       )
       : this.grants.filter((grant) => grant.key === key).length;
-    const runs = key === ALL
-      ? running.values().reduce((sum, count) => sum + count, 0)
-      : running.get(key) ?? 0;
-    const starts =
-      this.#starts.get(key)?.reduce((sum, [, count]) => sum + count, 0) ?? 0;
-    return Math.min(concurrency - runs, (rate?.count ?? Infinity) - starts) -
-      granted;
   }
 
   /**
