@@ -12,18 +12,18 @@ import { Shop } from "./steps_shop.ts";
 
 const HOUR_MS = 3_600_000;
 
-Deno.test("a plain sequence costs one write for each step and one for its beginning, and a slow step one more", async () => {
+Deno.test("a plain sequence costs no read, one write for each step and one for its beginning, and a slow step one more", async () => {
   for (const [ms, expected] of [[1_900, 6], [60_000, 11]]) {
     await using shop: Shop = new Shop(async ({ step }) => {
       for (const name of "abcde") await step(name, shop.work(name, ms));
     });
-    const counts = { writeLogs: 0, append: 0 };
+    const counts = { readLogs: 0, writeLogs: 0, append: 0 };
     const store = intercepted(shop.store, (call, method) => {
       if (method in counts) counts[method as "append"]++;
       return call();
     });
     await shop.create(await shop.open({}, store), "ship", 6 * ms!);
-    assert.equal(counts.writeLogs, expected);
+    assert.deepEqual([counts.readLogs, counts.writeLogs], [0, expected]);
     if (ms! < 2_000) assert.equal(counts.append, 2);
   }
 });

@@ -5,6 +5,7 @@
  */
 import { killSignalOf } from "../../ports/killable.ts";
 import type { Clock } from "../../ports/world.ts";
+import type { Run } from "../../statecharts/run.ts";
 import { STEPS_PREFIX } from "../format/logs.ts";
 import type { ActorLogs } from "../logs/actor_logs.ts";
 import type { Pipe } from "../logs/pipe.ts";
@@ -26,14 +27,14 @@ export class Journal {
     this.#pipe = pipe;
   }
 
-  /** Reads what earlier runs have stored. Waits while the store fails, until the run has `ended`. */
+  /** Reads what earlier runs have stored, if there were any. Waits while the store fails, until the run has `ended`. */
   static async open(
     logs: ActorLogs,
-    effectId: string,
+    { effectId, isFirst }: Pick<Run, "effectId" | "isFirst">,
     ended: AbortSignal,
   ): Promise<Journal> {
     const name = STEPS_PREFIX + effectId;
-    const entries = await logs.reader<Entry>(name)
+    const entries = isFirst ? [] : await logs.reader<Entry>(name)
       .read({ timeoutMs: Infinity, signal: ended });
     // Reads of logs outlast the kill of a simulated node, which must not go on to run steps.
     const killed = killSignalOf(logs.services.clock as Clock);
