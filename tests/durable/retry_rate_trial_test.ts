@@ -51,7 +51,12 @@ scenario(
     const jobs = Array.from({ length: 3 + below(6) }, () => ({
       fails: Array.from({ length: 1 + below(3) }, () => below(3)),
       // A step that awaits the others would wait for ever if their retries waited for it.
-      beside: pick(undefined, "awaits", 100, 3_000),
+      beside: pick<string | number | undefined>(
+        undefined,
+        "awaits",
+        100,
+        3_000,
+      ),
       pauseMs: pick(1, 200),
     }));
     const times: number[][] = [[], []], running = new Set<unknown>();
