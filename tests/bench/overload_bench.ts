@@ -5,6 +5,7 @@
  * @module
  */
 import process from "node:process";
+import { setTimeout as sleep } from "node:timers/promises";
 import { bundle } from "../runtimes/bundle.ts";
 import { freePort } from "../support/free_port.ts";
 import { needs, whereIs } from "../support/needs.ts";
@@ -30,7 +31,11 @@ export async function run(): Promise<readonly Row[]> {
   await using server = await PostgresServer.start("on");
   const rows: Row[] = [];
   for (const name of selected("LOADS", Object.keys(loads))) {
-    const command = [whereIs("node26")!, `${bundles.folder}/${program}.js`];
+    const command = [
+      whereIs("node26")!,
+      "--expose-gc",
+      `${bundles.folder}/${program}.js`,
+    ];
     const rush = { ...loads[name]!, factor: 5, seconds };
     for (const row of await measure(command, await server.newSchema(), rush)) {
       rows.push({ ...row, name: `overload, ${name}: ${row.name}` });
@@ -57,22 +62,23 @@ async function measure(
   await nodes.caller.writeLine(JSON.stringify(rush));
   await nodes.caller.waitFor(/^rush$/);
   const memory: Row[] = [];
-  const noteMemory = (when: string): void => {
+  const noteMemory = async (when: string): Promise<void> => {
     for (const [role, node] of Object.entries(nodes)) {
-      memory.push({
-        name: `${role}, ${when}`,
-        value: residentMb(node),
-        unit: "MB",
-      });
+      const name = `${role}, ${when}`, unit = "MB";
+      memory.push({ name, value: residentMb(node), unit });
+      await node.writeLine(`heap ${when}`);
+      const line = await node.waitFor(new RegExp(`^heap ${when}: `));
+      const value = Number(line.split(": ")[1]);
+      memory.push({ name: `${name}: heap after gc`, value, unit });
     }
   };
-  noteMemory("before");
-  const halfway = setTimeout(() => noteMemory("halfway"), 500 * seconds);
-  stack.defer(() => clearTimeout(halfway));
+  await noteMemory("before");
+  await sleep(500 * seconds);
+  await noteMemory("halfway");
   const figures: Figures = JSON.parse(
     await nodes.caller.waitFor(/^\{/, 1_000 * seconds + 120_000),
   );
-  noteMemory("at the end");
+  await noteMemory("at the end");
   const trouble = Object.values(nodes).flatMap(({ lines }) => lines)
     .filter((line) => line.startsWith("trouble"));
   return [

@@ -1,7 +1,8 @@
 /**
  * A host of one durable actor, or the node that calls it. Takes its role, the port of EPMD and the URL of the database.
  *
- * The caller reads a `Rush` from each line of its input, and prints the `Figures`. Both print the events that mean trouble.
+ * The caller reads a `Rush` from each line of its input, and prints the `Figures`. Both print the events that mean trouble,
+ * and answer a line that begins with `heap` with their heap after a garbage collection, in MB.
  *
  * @module
  */
@@ -81,9 +82,12 @@ const node: Node<{ shop: ByKey<typeof shop> }> = await startNode(
 if (store) node.host("shop", shop);
 else await node.connect("host@127.0.0.1");
 console.log("ready");
-for await (const line of createInterface({ input: process.stdin })) {
-  console.log(JSON.stringify(await measure(JSON.parse(line))));
-}
+createInterface({ input: process.stdin }).on("line", async (line) => {
+  if (line.startsWith("heap")) {
+    (globalThis as unknown as { gc(): void }).gc();
+    console.log(`${line}: ${process.memoryUsage().heapUsed / 1e6}`);
+  } else console.log(JSON.stringify(await measure(JSON.parse(line))));
+});
 
 async function measure(rush: Rush): Promise<Figures> {
   const { type, hasIds, factor, seconds } = rush, key = `${type} ${hasIds}`;
