@@ -63,6 +63,8 @@ export async function startCluster(options: ClusterOptions = {}) {
     /** Starts a further node with the store. */
     startHost: (address: string) =>
       start({ durable: { store } }, sim.host(address)),
+    /** Starts a further node without it. */
+    startFront: (address: string) => start({}, sim.host(address)),
     /** A random number between 0 and 1, without both. */
     chance: () =>
       (new DataView(random.bytes(4).slice().buffer).getUint32(0) + 0.5) /

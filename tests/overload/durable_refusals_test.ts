@@ -9,6 +9,7 @@ import {
   rememberInLane,
   repeatedInLane,
 } from "../../src/durable/format/lanes.ts";
+import { LoadShedder } from "../../src/protocol/general/load_shedder.ts";
 import { overloaded } from "../../src/durable/format/message.ts";
 import { newBookkeeping } from "../../src/durable/format/record.ts";
 import { Rig } from "../durable/activation_rig.ts";
@@ -268,7 +269,7 @@ Deno.test("a refusal is stored if its message may arrive again", () => {
     actor.restore();
     turnOf([1], {});
     assert.deepEqual(
-      turnOf([2, 3].slice(0, count), { isShed: true }),
+      turnOf([2, 3].slice(0, count), { shedBy: new LoadShedder("shop") }),
       overloaded,
     );
     return turnOf([2], {});
@@ -356,4 +357,17 @@ Deno.test("timers run while a caller of a node with too many deliveries retries 
   void insist();
   await sim.advanceAsync(100);
   assert(refusals > 0 && refusals <= 10, `${refusals} refusals`);
+});
+
+Deno.test("a local caller that retries a hot key's busy at once waits for a timer", async () => {
+  const cluster = new DurableCluster(), { node } = await cluster.startHost();
+  node.host("shop", cluster.shop(() => {}, 100));
+  const hot = await cluster.reach(node);
+  const ask = (n: number) => hot.ask({ type: "work", n }, { timeoutMs: 1_000 });
+  let attempts = 0;
+  await cluster.rush(50, 4_000, async (n) => {
+    if (n < 140 || n > 142) return await ask(n);
+    while (++attempts < 2_000 && await outcomeOf(ask(n)) === "busy");
+  });
+  assert(attempts > 3 && attempts < 500, `${attempts} attempts`);
 });

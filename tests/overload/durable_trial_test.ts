@@ -10,14 +10,16 @@
  */
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
-import { scenario } from "../support/sim_scenario.ts";
+import { scenario, someOf } from "../support/sim_scenario.ts";
 import { failure, lostAnswer } from "../support/store_link.ts";
 import { outcomeOf } from "./cluster.ts";
 import { DurableCluster } from "./durable_cluster.ts";
 
 const RUSH_MS = 12_000, patient = { timeoutMs: 300_000 };
 
-for (const [type, stepMs] of [["cpu", 30], ["work", 60]] as const) {
+const loads = [["cpu", 30], ["work", 60]] as const;
+
+for (const [type, stepMs] of someOf("overload and faults", loads)) {
   scenario(
     `under overload and faults, busy means not processed: ${type}`,
     (seed) => trial(type, stepMs, seed),

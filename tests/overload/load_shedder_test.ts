@@ -6,6 +6,7 @@ import {
   later,
   LoadShedder,
 } from "../../src/protocol/general/load_shedder.ts";
+import { Pace } from "../../src/protocol/general/pace.ts";
 import { scenario } from "../support/sim_scenario.ts";
 
 const ask = (limitMs: number, madeAtMs = 0): Deadline => ({
@@ -68,18 +69,89 @@ Deno.test("one long pause doesn't count as the line's pace, and old turns are fo
   const line = [undefined, ask(3_000)], shedder = moving(400);
   shedder.took(2_800, 0);
   assert.deepEqual(shed(shedder, line, 2_800), []);
-  for (let turn = 0; turn < 5_000; turn++) shedder.measured(1);
+  for (let turn = 1; turn <= 16; turn++) shedder.took(2_800 + turn, 0);
   assert.deepEqual(shed(shedder, line, 2_940), []);
   assert.deepEqual(shed(shedder, line, 2_960), [1]);
 });
 
-Deno.test("slow turns count toward the pace although they are rare", () => {
-  const shedder = flooded();
-  for (let turn = 0; turn < 1_000; turn++) {
-    shedder.measured(turn % 20 ? 1 : 381);
-  }
-  assert.equal(shedder.refuses(20, ask(3_000, 2_900), 2_900), false);
-  assert.equal(shedder.refuses(30, ask(3_000, 2_900), 2_900), true);
+/** A shedder that is flooded at 60 s for timeouts of 3 s. Its turns have repeated these times. */
+function floodedAfter(turnsMs: readonly number[]) {
+  const shedder = new LoadShedder("shop");
+  for (const _ of [1, 2]) shedder.shed([], same, 0);
+  const all = Array(8).fill(turnsMs).flat();
+  let nowMs = 60_000 - all.reduce((sum, ms) => sum + ms);
+  for (const ms of all) shedder.took(nowMs += ms, nowMs - ms);
+  shedder.offered(60_000, 10_000);
+  shedder.shed([ask(3_000), ask(3_000)], same, 60_000);
+  assert(shedder.isFlooded(60_000));
+  return shedder;
+}
+
+Deno.test("with uneven turns, only the real wait refuses an ask, and it may last as long as a slow turn", () => {
+  const shedder = floodedAfter([700, ...Array(19).fill(0)]);
+  assert.equal(shedder.refuses(100, ask(3_000, 59_300), 60_000), false);
+  assert.equal(shedder.refuses(100, ask(3_000, 59_299), 60_000), true);
+  assert.equal(shedder.isFlooded(62_799), true);
+  assert.equal(shedder.isFlooded(62_800), false);
+});
+
+Deno.test("a line that moves in bursts takes a caller that has given up between them as proof", () => {
+  const shedder = floodedAfter([1_000, ...Array(49).fill(0)]);
+  shedder.missed(ask(10_000, 50_900), 60_900);
+  const line = [...Array(5).fill(undefined), ask(10_000, 59_000)];
+  assert.deepEqual(shed(shedder, line, 61_900), [5]);
+});
+
+Deno.test("a line that holds up other actors is kept to 200 ms", () => {
+  const shedder = Object.assign(flooded(), { isShared: true });
+  for (const nowMs of [2_950, 3_000, 3_050, 3_100]) shedder.took(nowMs, 0);
+  assert.equal(shedder.refuses(4, ask(3_000, 3_100), 3_100), false);
+  assert.equal(shedder.refuses(4, ask(3_000, 3_099), 3_100), true);
+});
+
+Deno.test("in a flood, a long wait proves the timeouts that are alike, and no others", () => {
+  const refused = (...asks: Deadline[]) =>
+    shed(flooded(), [undefined, undefined, ...asks], 2_950);
+  assert.deepEqual(refused(ask(3_600, 2_449), ask(4_300, 2_449)), [2, 3]);
+  assert.deepEqual(refused(ask(3_600, 2_450)), []);
+  assert.deepEqual(refused(ask(3_601, 1_000)), []);
+  const line = [...Array(30).fill(undefined), ask(3_000), ask(3_100, 1_000)];
+  assert.deepEqual(shed(moving(2_900), line, 2_900), [30]);
+});
+
+Deno.test("a flooded line keeps a second ask in reserve, unless other lines keep its node busy", () => {
+  const line = [ask(3_000, 2_000), ask(3_000, 2_001), ask(3_000, 2_002)];
+  assert.deepEqual(shed(flooded(), line, 2_950), [2]);
+  assert.deepEqual(flooded().shed(line, same, 2_950, false, 1), line.slice(1));
+});
+
+/** The pace after these turns. */
+function paceOf(turnsMs: readonly number[]) {
+  const pace = new Pace();
+  for (const ms of turnsMs) pace.add(ms, 1);
+  return [pace.usualMs, Math.round(pace.meanMs), pace.slowMs];
+}
+
+Deno.test("rare slow turns count toward the mean, but pauses don't", () => {
+  const times = (count: number, turnsMs: number[]) =>
+    Array(count).fill(turnsMs).flat();
+  assert.deepEqual(paceOf(times(50, [...times(19, [1]), 381])), [1, 20, 400]);
+  assert.deepEqual(paceOf([9_000, 50, 50, 50]), [50, 50, 50]);
+  const paused = (pauses: number) =>
+    paceOf([...times(pauses, [9_000]), ...times(58, [50])]);
+  assert.deepEqual(paused(3), [50, 50, 50]);
+  assert.deepEqual(paused(5), [50, 760, 9_000]);
+  assert.deepEqual(paceOf(times(100, [100]).concat(times(4_100, [0]))), [
+    0,
+    0,
+    0,
+  ]);
+});
+
+Deno.test("a batch that stalls counts as one turn toward the median", () => {
+  const pace = new Pace();
+  for (const ms of [100, 100, 9_000]) pace.add(ms, 100);
+  assert.deepEqual([pace.usualMs, pace.meanMs, pace.slowMs], [1, 1, 100]);
 });
 
 Deno.test("only the asks that can't finish in time are refused, and they make room for others", () => {
@@ -121,10 +193,9 @@ Deno.test("in a flood, an ask waits for 500 ms, or a quarter of its time, and ea
 });
 
 Deno.test("a flooded line of quick steps has room for 50 ms of work, however long its asks have waited", () => {
-  const shedder = flooded();
-  for (let turn = 0; turn < 5_000; turn++) shedder.measured(1);
-  assert.equal(shedder.refuses(49, ask(3_000, 1_000), 2_900), false);
-  assert.equal(shedder.refuses(51, ask(3_000, 1_000), 2_900), true);
+  const shedder = floodedAfter(Array(20).fill(1));
+  assert.equal(shedder.refuses(50, ask(3_000, 58_000), 60_000), false);
+  assert.equal(shedder.refuses(51, ask(3_000, 58_000), 60_000), true);
 });
 
 Deno.test("in a flood, each ask of a batch must outlast the whole batch", () => {

@@ -15,15 +15,13 @@ import {
   tally,
 } from "./cluster.ts";
 
-/** An ordinary run has the durable kind, and one of the others, which share their code. */
+/** An ordinary run has one of the kinds. */
 function testKinds(
   sentence: string,
   test: (cluster: Cluster, kind: Kind) => Promise<void>,
   among = kinds,
 ) {
-  const inMemory = among.filter((kind) => kind !== "durable");
-  const durable = among.filter((kind) => kind === "durable");
-  for (const kind of [...someOf(sentence, inMemory), ...durable]) {
+  for (const kind of someOf(sentence, among)) {
     Deno.test(`${sentence} (${kind})`, async () => {
       await test(await startCluster(), kind);
     });

@@ -1,28 +1,54 @@
-import { scenario, someOf } from "../support/sim_scenario.ts";
 import { kinds } from "./cluster.ts";
-import { checkRush, nameOf, type Rush } from "./trial.ts";
+import { type Rush, testRushes } from "./trial.ts";
 
-for (const load of ["work", "cpu"] as const) {
-  for (const via of ["remote", "local", "page"] as const) {
-    // The callers of one process can't outrun its own processor.
-    if (load === "cpu" && via === "local") continue;
-    const rushes = kinds.flatMap((kind) =>
-      [2, 5].flatMap((factor) =>
-        [false, true].map((hasIds): Rush => ({
-          kind,
-          via,
-          load,
-          factor,
-          hasIds,
-        }))
-      )
-    );
-    for (const rush of someOf(`overload ${load} ${via}`, rushes)) {
-      scenario(
-        `an overloaded actor goes on answering: ${nameOf(rush)}`,
-        (seed) => checkRush(rush, seed),
-        { count: 1 },
-      );
-    }
-  }
+const plain = { via: "remote", load: "cpu", factor: 2, hasIds: false } as const;
+const page = { via: "page", load: "cpu", factor: 5, hasIds: false } as const;
+const loads = ["work", "cpu"] as const;
+
+/** All kinds, at twice and five times the rate, with and without ids. */
+function variantsOf(via: Rush["via"], load: Rush["load"]): Rush[] {
+  return kinds.flatMap((kind) =>
+    [2, 5].flatMap((factor) =>
+      [false, true].map((hasIds) => ({ kind, via, load, factor, hasIds }))
+    )
+  );
 }
+
+testRushes({
+  "work": [...variantsOf("remote", "work"), ...variantsOf("local", "work")],
+  // The callers of one process can't outrun its own processor.
+  "cpu": variantsOf("remote", "cpu"),
+  "pages": [
+    ...loads.flatMap((load) => variantsOf("page", load)),
+    // These asks wait before they reach the actor's host: in a page, or in the inbox of its server.
+    ...(["memory", "saved", "durable"] as const).flatMap((kind) =>
+      loads.flatMap((load) => [
+        { ...page, kind, load, batches: false },
+        { ...page, kind, load, batches: false, factor: 2, hasIds: true },
+        { ...page, kind, load, socket: true },
+      ])
+    ),
+    { ...page, kind: "durable", pages: 1, factor: 2 },
+    { ...page, kind: "durable", pages: 1, factor: 2, batches: false },
+    { ...page, kind: "durable", pages: 1, factor: 2, socket: true },
+  ],
+  "many keys or nodes": [
+    ...[10, 100, 1_000].flatMap((keys): Rush[] => [
+      { ...plain, kind: "durable", keys },
+      { ...plain, kind: "durable", keys, factor: 5, hasIds: true },
+    ]),
+    { ...plain, kind: "saved", keys: 1_000 },
+    { ...plain, kind: "saved", keys: 3_000 },
+    { ...plain, kind: "memory", keys: 1_000 },
+    { ...plain, kind: "named", nodes: 12 },
+    { ...plain, kind: "named", nodes: 25 },
+  ],
+  "uneven steps": kinds.flatMap((kind) => [
+    { ...plain, kind, slowShare: 0.05 },
+    { ...plain, kind, load: "work", slowShare: 0.1 },
+    { ...plain, kind, load: "limited" },
+  ]),
+  "random timeouts": kinds.flatMap((kind) =>
+    loads.map((load) => ({ ...plain, kind, load, timeoutsMs: [1_000, 5_000] }))
+  ),
+});

@@ -11,7 +11,7 @@ import {
   staysInInbox,
   type Turn,
 } from "../actor/turn.ts";
-import type { Outcome } from "../format/message.ts";
+import { type Outcome, overloaded } from "../format/message.ts";
 import type { Context } from "./context.ts";
 import { Outbox } from "./outbox.ts";
 import { proceed } from "./pauses.ts";
@@ -84,8 +84,10 @@ export function answer(context: Context, turn: Turn): void {
   context.actor.recordDuplicates(turn);
   items.forEach((item, at) => {
     const answer = answers[at]!;
-    if (item.type === "message") item.batch.settle(item.at, answer.outcome);
-    else if (item.type === "grant") context.answerGrant(item);
+    if (item.type === "message") {
+      if (answer.outcome === overloaded) item.shedBy?.refusal();
+      item.batch.settle(item.at, answer.outcome);
+    } else if (item.type === "grant") context.answerGrant(item);
     else if (
       item.type === "inbox_event" && answer.outcome.type === "failure" &&
       !staysInInbox(answer)

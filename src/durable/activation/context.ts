@@ -11,6 +11,7 @@ import { checkFlags, checkState } from "./invariants.ts";
 import { Mailbox } from "./mailbox.ts";
 import type { Outbox } from "./outbox.ts";
 import type { PutOff } from "./put_off.ts";
+import type { SharedShedding } from "./shared_shedding.ts";
 import type { Shedding } from "./shedding.ts";
 import type { Call, Read, State, Trust, Write } from "./states.ts";
 import { TimeOrder } from "./time_order.ts";
@@ -31,6 +32,7 @@ export class Context {
   effectsMs = 0;
   /** Only once a turn has left items behind. */
   shedding: Shedding | undefined;
+  readonly sharedShedding: SharedShedding | undefined;
   outbox: Outbox | undefined;
   state: State = { type: "starting" };
   /**
@@ -95,7 +97,9 @@ export class Context {
     id: string,
     host: ActivationHost,
     entered: (state: State) => void,
+    sharedShedding?: SharedShedding,
   ) {
+    this.sharedShedding = sharedShedding;
     this.id = id;
     this.host = host;
     this.#entered = entered;

@@ -12,7 +12,7 @@ import type {
 } from "../../protocol/general/load_shedder.ts";
 import { WAITING_MAX } from "../../protocol/messaging/backlog.ts";
 import { deadlineOf, isShed, type Item, type Turn } from "../actor/turn.ts";
-import { type Batch, overloaded } from "../format/message.ts";
+import type { Batch } from "../format/message.ts";
 import { type Mailbox, TURN_MAX } from "./mailbox.ts";
 import type { TurnLimit } from "./turn_limit.ts";
 
@@ -28,9 +28,7 @@ export class Shedding {
   readonly #turnLimit: TurnLimit;
   /** Since when the actor has worked for its next answers, by the wall clock. Undefined while nothing waits. */
   #sinceMs: number | undefined;
-  /** What an item has cost in the previous turn, with its share of the commit. */
-  #itemMs = Infinity;
-  /** The same without that share. */
+  /** What an item has cost in the previous turn, without its share of the commit. */
   #stepMs = 0;
 
   constructor(shedder: LoadShedder, mailbox: Mailbox, turnLimit: TurnLimit) {
@@ -62,28 +60,20 @@ export class Shedding {
       return deadline && deadline.limitMs > commitMs ? deadline : undefined;
     };
     for (const item of this.#shedder.shed(line, refusable, wallMs, true)) {
-      if (item.type === "message") item.isShed = true;
+      if (item.type === "message") item.shedBy = this.#shedder;
     }
   }
 
   /** Call it after each turn with items. */
-  answered({ items, answers }: Turn, wallMs: number): void {
+  answered({ items }: Turn, wallMs: number): void {
     const shedder = this.#shedder, sinceMs = this.#sinceMs;
     this.#sinceMs = this.#mailbox.isEmpty ? undefined : wallMs;
-    let served = 0;
-    items.forEach((item, at) => {
-      if (!isShed(item)) served++;
-      else if (answers[at]!.outcome === overloaded) shedder.refusal();
-    });
+    const served = items.filter((item) => !isShed(item)).length;
     if (sinceMs === undefined || served === 0) return;
-    // The shedder ignores one slow step, but a commit that stalls is slow for all items of its turn.
-    const itemMs = (wallMs - sinceMs) / served;
-    const usualMs = Math.min(itemMs, 2 * this.#itemMs);
-    this.#itemMs = itemMs;
     const { ms, commitMs } = this.#turnLimit;
     shedder.batchMs = ms + commitMs;
-    this.#stepMs = Math.max(0, usualMs - commitMs / served);
-    for (let n = 0; n < served; n++) shedder.measured(usualMs);
+    this.#stepMs = Math.max(0, (wallMs - sinceMs - commitMs) / served);
+    shedder.took(wallMs, sinceMs, served);
   }
 
   /**

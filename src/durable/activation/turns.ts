@@ -242,7 +242,10 @@ function step(
   // A step that throws makes those before it run again. That pays only if they cost less than their own commits.
   const cheapMs = Math.max(CHEAP_STEP_MS, context.turnLimit.commitMs);
   if (context.actor.undoneStepMs > cheapMs) context.mailbox.narrow();
-  if (turn) context.mailbox.shorten(turn.items, context.actor.isOutOfTime);
+  if (turn) {
+    context.mailbox.shorten(turn.items, context.actor.isOutOfTime);
+    context.sharedShedding?.stepped(context.id, turn.items);
+  }
   // Polls leave the inbox of a parked actor out for a while.
   if (wasParked && !context.actor.loaded.isParked) context.hasInbox = true;
   if (turn?.append) {

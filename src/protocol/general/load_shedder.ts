@@ -11,10 +11,12 @@
  * A flood begins only in a line that has grown. A pool of workers fills its line at once, and then replaces each ask that ends.
  * It would answer each refusal with another ask, and so keep up a flood that a single slow moment has started.
  *
- * A turn is the time that the line needs for one event.
+ * A turn is the time that the line needs for one event. A forecast expects the usual turn of `Pace`. Where turns are uneven, it
+ * therefore refuses little, and the time that an ask has really waited decides.
  *
  * @module
  */
+import { Pace } from "./pace.ts";
 
 /** An ask is about to time out if it has one turn and this much left, in ms. It covers the way of the refusal. */
 const MARGIN_MS = 50;
@@ -22,16 +24,16 @@ const MARGIN_MS = 50;
 /** During a flood, the longest wait, in ms and as a part of the caller's time. */
 const SHORT_MS = 500, SHORT_SHARE = 0.25;
 
-/** A flooded line has room for so many events, or for the work of so many ms. With less, its actor would often be idle. */
-const AHEAD_MIN = 2, AHEAD_MS_MIN = 50;
+/** The same in a line that holds up other actors. Their callers may also wait for a step, and for an earlier call. */
+const SHARED_MS = 200;
 
-/** The usual turn is at least the mean of the latest ones without their longest. */
-const TURNS_MIN = 4, TURNS_MAX = 16;
+/** A flooded line has room for so many events behind the first, or for the work of so many ms. With less, its actor would often be idle. */
+const AHEAD_MIN = 1, AHEAD_MS_MIN = 50;
 
-/** That mean misses slow turns that are rare. A second one therefore covers about so many ms, or at most so many turns. */
-const MEAN_MS = 5_000, MEAN_TURNS = 500;
+/** Timeouts are alike up to this multiple of each other. */
+const ALIKE = 1.2;
 
-/** How long a line remembers an excess: in ms, or in turns or batches if those take longer. */
+/** How long a line remembers an excess: in ms, or in turns, or in batches or slow turns, if those take longer. */
 const MEMORY_MS = 1_000, MEMORY_TURNS = 10, MEMORY_BATCHES = 4;
 
 /** A line is calm once it has refused nothing for so many times that. Random arrivals leave shorter lulls even in a flood. */
@@ -71,15 +73,11 @@ const none: readonly never[] = [];
 export class LoadShedder {
   /** For a line that takes several events at once: how long that may take, in ms. */
   batchMs = 0;
+  /** Whether other actors wait behind the line. */
+  isShared = false;
   readonly #actor: string;
   readonly #listener: OverloadListener | undefined;
-  readonly #turns: number[] = [];
-  /** For the second mean: the turns' sum, number and longest, in which older turns count less. */
-  #sumMs = 0;
-  #count = 0;
-  #longestMs = 0;
-  /** The usual turn. Infinity while that is unknown. */
-  #turnMs = Infinity;
+  readonly #pace = new Pace();
   #tookAtMs = -Infinity;
   #searchedAtMs = -Infinity;
   /** By how much the offered work has lately exceeded the time for it. Refused asks count too. */
@@ -121,47 +119,38 @@ export class LoadShedder {
    */
   follow(leader: LoadShedder, nowMs: number): void {
     if (leader.#provenMs === 0) return;
-    const untilMs = nowMs + MEMORY_MS + leader.#turnMs;
+    const untilMs = nowMs + MEMORY_MS + leader.#pace.slowMs;
     this.#followed = { provenMs: leader.#provenMs, untilMs };
     this.#shortFromMs = leader.#shortFromMs;
   }
 
-  /** Notes the turn of an event that has waited since `sinceMs`. */
-  took(nowMs: number, sinceMs: number): void {
+  /** Notes the turns of `count` events that have waited since `sinceMs`. */
+  took(nowMs: number, sinceMs: number, count: number = 1): void {
     this.#advance(nowMs);
-    this.measured(nowMs - Math.max(sinceMs, this.#tookAtMs));
-  }
-
-  /** Notes the length of a turn. It is for a line that takes several events at once, in place of `took`. */
-  measured(turnMs: number): void {
-    const turns = this.#turns;
-    this.#tookAtMs = this.#nowMs;
-    if (turns.push(Math.max(0, turnMs)) > TURNS_MAX) turns.shift();
-    const meanMs = this.#meanWith(turns.at(-1)!);
-    if (turns.length < TURNS_MIN) return;
-    let sumMs = 0, longestMs = 0;
-    for (const ms of turns) {
-      sumMs += ms;
-      longestMs = Math.max(longestMs, ms);
-    }
-    this.#turnMs = Math.max(meanMs, (sumMs - longestMs) / (turns.length - 1));
-    if (this.#nowMs - this.#refusedAtMs < this.#memoryMs) {
-      this.#listener?.served(this.#actor);
-    }
+    this.#pace.add(
+      Math.max(0, nowMs - Math.max(sinceMs, this.#tookAtMs)),
+      count,
+    );
+    this.#tookAtMs = nowMs;
+    if (nowMs - this.#refusedAtMs >= this.#memoryMs) return;
+    while (count-- > 0) this.#listener?.served(this.#actor);
   }
 
   /** Notes events that come to the line, whether it takes them or not. */
   offered(nowMs: number, count: number = 1): void {
     this.#advance(nowMs);
-    if (this.#turnMs === Infinity) return;
-    const excessMs = this.#excessMs + count * this.#turnMs;
+    const { meanMs } = this.#pace;
+    if (meanMs === Infinity) return;
+    const excessMs = this.#excessMs + count * meanMs;
     this.#excessMs = Math.min(excessMs, this.#memoryMs);
     if (count > 1) this.#searchedAtMs = -Infinity;
   }
 
   /** Notes a caller that has given up. If its ask has travelled slowly, that happens before the time that this line knows. */
   missed(ask: Deadline | undefined, nowMs: number): void {
-    if (!this.#isMoving(nowMs) || !this.#mayRefuse(ask, Infinity)) return;
+    if (
+      !this.#isRecent(this.#tookAtMs, nowMs) || !this.#mayRefuse(ask, Infinity)
+    ) return;
     // So early, the caller had another reason.
     if (ask.untilMs - nowMs > ask.limitMs / 2) return;
     this.#missedMs = Math.max(this.#missedMs, ask.limitMs);
@@ -175,9 +164,11 @@ export class LoadShedder {
    * as an event waits in it. A single burst doesn't do that. The asks that it has taken until then keep their places.
    */
   overflowed(ahead: number, ask: Deadline | undefined, nowMs: number): void {
-    if (!this.#isMoving(nowMs) || !this.#mayRefuse(ask, Infinity)) return;
+    if (
+      !this.#isRecent(this.#tookAtMs, nowMs) || !this.#mayRefuse(ask, Infinity)
+    ) return;
     this.#fullSinceMs = Math.min(this.#fullSinceMs, nowMs);
-    const lastingMs = Math.min(ahead * this.#turnMs, this.#memoryMs);
+    const lastingMs = Math.min(ahead * this.#pace.meanMs, this.#memoryMs);
     if (nowMs - this.#fullSinceMs < lastingMs || !this.#hasExcess) return;
     if (this.#provenMs === 0) this.#shortFromMs = nowMs;
     this.#provenMs = Math.max(this.#provenMs, ask.limitMs);
@@ -195,26 +186,28 @@ export class LoadShedder {
     beside: number = 0,
   ): boolean {
     if (!this.#mayRefuse(ask, this.#floodMs)) return false;
-    if (this.#fits(ahead, ask, nowMs, 0, beside)) return false;
+    // The event that has its turn will have left when this one is the second.
+    if (this.#fits(ahead, ask, nowMs, 0, beside - 1)) return false;
     this.#refusedAtMs = nowMs;
     return true;
   }
 
   /**
    * Returns the asks that the line must refuse now. Call it before the turn of the first. With `isBatch`, their answers leave
-   * together, so each must outlast all others. `line` is read several times.
+   * together, so each must outlast all others. `line` is read several times. `beside` is as for `refuses`.
    */
   shed<Item>(
     line: Iterable<Item>,
     deadlineOf: (item: Item) => Deadline | undefined,
     nowMs: number,
     isBatch: boolean = false,
+    beside: number = 0,
   ): readonly Item[] {
     if (this.#searches++ < 2) {
       this.#firstLength = Math.max(this.#firstLength, lengthOf(line));
     }
     const isRecent = Math.abs(nowMs - this.#searchedAtMs) < SEARCH_MS;
-    if (isRecent || this.#turnMs === Infinity) return none;
+    if (isRecent || this.#pace.usualMs === Infinity) return none;
     this.#searchedAtMs = nowMs;
     this.#advance(nowMs);
     const provenMs = this.#proof(line, deadlineOf, nowMs);
@@ -233,9 +226,9 @@ export class LoadShedder {
     let ahead = 0;
     for (const item of line) {
       const ask = deadlineOf(item);
-      const restMs = ask && isBatch && isFlooded ? shortMsOf(ask) : 0;
+      const restMs = ask && isBatch && isFlooded ? this.#shortMsOf(ask) : 0;
       const stays = !this.#mayRefuse(ask, provenMs) ||
-        this.#fits(ahead, ask, nowMs, restMs);
+        this.#fits(ahead, ask, nowMs, restMs, beside);
       if (stays) ahead++;
       else refused.push(item);
     }
@@ -264,49 +257,57 @@ export class LoadShedder {
   }
 
   get #memoryMs(): number {
-    const batchesMs = MEMORY_BATCHES * this.batchMs;
-    return Math.max(MEMORY_MS, MEMORY_TURNS * this.#turnMs, batchesMs);
+    const { meanMs, slowMs } = this.#pace;
+    const batchesMs = MEMORY_BATCHES * Math.max(this.batchMs, slowMs);
+    return Math.max(MEMORY_MS, MEMORY_TURNS * meanMs, batchesMs);
   }
 
   get #hasExcess(): boolean {
     return this.#excessMs >= this.#memoryMs / 2;
   }
 
-  /** Adds a turn to the second mean. It counts no more than the longest before it, so a single pause changes nothing. */
-  #meanWith(turnMs: number): number {
-    const kept = Math.exp(-Math.max(turnMs / MEAN_MS, 1 / MEAN_TURNS));
-    this.#sumMs = kept * this.#sumMs + Math.min(turnMs, this.#longestMs);
-    this.#count = kept * this.#count + 1;
-    this.#longestMs = Math.max(turnMs, Math.sqrt(kept) * this.#longestMs);
-    return this.#sumMs / this.#count;
+  /** Whether the line would usually have had no more than its next turn since `atMs`. */
+  #isRecent(atMs: number, nowMs: number): boolean {
+    return nowMs - atMs <= SHORT_MS + this.#pace.slowMs;
   }
 
-  #isMoving(nowMs: number): boolean {
-    return nowMs - this.#tookAtMs <= SHORT_MS + this.#turnMs;
-  }
-
-  /** The longest timeout that is too short for this line, or 0. The first ask has its turn now, and so proves nothing. */
+  /**
+   * The longest timeout that is too short for this line, or 0. The first ask has its turn now, and so proves nothing.
+   *
+   * Where all timeouts differ, those just above the proven one would keep a flooded line long. So a long wait proves them too.
+   */
   #proof<Item>(
     line: Iterable<Item>,
     deadlineOf: (item: Item) => Deadline | undefined,
     nowMs: number,
   ): number {
-    const isFresh = nowMs - this.#missedAtMs <= SHORT_MS + this.#turnMs;
+    const isFresh = this.#isRecent(this.#missedAtMs, nowMs);
     let provenMs = Math.max(this.#floodMs, isFresh ? this.#missedMs : 0);
     let ahead = this.#missedMs = 0;
     for (const item of line) {
       const ask = ahead++ > 0 ? deadlineOf(item) : undefined;
       if (!this.#mayRefuse(ask, Infinity)) continue;
-      if (ask.untilMs - nowMs >= this.#turnMs + MARGIN_MS) continue;
-      provenMs = Math.max(provenMs, ask.limitMs);
+      const { limitMs, untilMs } = ask, leftMs = untilMs - nowMs;
+      const isAlike = this.#floodMs > 0 && limitMs <= ALIKE * provenMs;
+      const isLate = isAlike && limitMs - leftMs > SHORT_MS ||
+        leftMs < this.#pace.usualMs + MARGIN_MS;
+      if (isLate) provenMs = Math.max(provenMs, limitMs);
     }
     return provenMs;
   }
 
   /** A caller that doesn't wait for even one turn means to come back with its id. */
   #mayRefuse(ask: Deadline | undefined, provenMs: number): ask is Deadline {
-    return ask !== undefined && ask.limitMs > this.#turnMs + MARGIN_MS &&
+    return ask !== undefined && ask.limitMs > this.#pace.usualMs + MARGIN_MS &&
       ask.limitMs <= provenMs;
+  }
+
+  /** The longest wait in a flood. Without the asks that come during a slow turn, the quick turns after it would leave the actor idle. */
+  #shortMsOf({ limitMs }: Deadline): number {
+    const ms = this.isShared
+      ? SHARED_MS
+      : Math.max(SHORT_MS, this.#pace.slowMs);
+    return Math.min(ms, limitMs * SHORT_SHARE);
   }
 
   #fits(
@@ -314,13 +315,16 @@ export class LoadShedder {
     ask: Deadline,
     nowMs: number,
     restMs: number,
-    beside = 0,
+    beside: number,
   ): boolean {
-    const waitMs = ahead * this.#turnMs, madeAtMs = ask.untilMs - ask.limitMs;
+    const waitMs = ahead * this.#pace.usualMs,
+      madeAtMs = ask.untilMs - ask.limitMs;
     const staysShort = this.#floodMs > 0 && madeAtMs >= this.#shortFromMs &&
-      ahead + beside > AHEAD_MIN && waitMs > AHEAD_MS_MIN;
-    if (staysShort && nowMs + waitMs - madeAtMs > shortMsOf(ask)) return false;
-    const neededMs = Math.max(waitMs, restMs) + this.#turnMs + MARGIN_MS;
+      ahead + beside > AHEAD_MIN && ahead * this.#pace.meanMs > AHEAD_MS_MIN;
+    if (staysShort && nowMs + waitMs - madeAtMs > this.#shortMsOf(ask)) {
+      return false;
+    }
+    const neededMs = Math.max(waitMs, restMs) + this.#pace.usualMs + MARGIN_MS;
     return neededMs <= ask.untilMs - nowMs;
   }
 
@@ -379,8 +383,4 @@ function lengthOf(line: Iterable<unknown>): number {
   let length = 0;
   for (const _ of line) length++;
   return length;
-}
-
-function shortMsOf({ limitMs }: Deadline): number {
-  return Math.min(SHORT_MS, limitMs * SHORT_SHARE);
 }

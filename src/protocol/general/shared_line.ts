@@ -30,6 +30,9 @@ const HALF_LIFE_MS = 1_000, HALF_LIFE_TURNS = 32;
 /** Time between two searches for late asks: at least so many ms, and one more for so many messages. */
 const SEARCH_MS = 20, SEARCHED_PER_MS = 1_000;
 
+/** If the first message has waited for so many ms, other lines keep the node busy, and this one needs no asks in reserve. */
+const CROWDED_MS = 100;
+
 /** What its wait has made of an ask that may be refused. */
 export interface Delay {
   readonly time: AskTime;
@@ -59,6 +62,7 @@ const deadlineOf = ({ deadline }: Entry<unknown>): Deadline | undefined =>
 
 export class SharedLine<Item> {
   readonly #host: SharedLineHost;
+  readonly #leader: (() => LoadShedder | undefined) | undefined;
   #entries: (Entry<Item> | undefined)[] = [];
   /** The index of the next entry. `shift` would move a long list each time. */
   #at = 0;
@@ -67,13 +71,21 @@ export class SharedLine<Item> {
   /** Undefined unless such an ask waits or a flood lasts, so that other messages read no clock. */
   #loads: Loads | undefined;
   #searchAtMs = -Infinity;
+  /** When the latest delivery has ended. */
+  #endMs = -Infinity;
 
-  constructor(host: SharedLineHost) {
+  /** `leader` returns the shedder of another line that waits for the same processor. This one takes part in its flood. */
+  constructor(host: SharedLineHost, leader?: () => LoadShedder | undefined) {
+    this.#leader = leader;
     this.#host = host;
   }
 
   get size(): number {
     return this.#entries.length - this.#at;
+  }
+
+  get isFlooded(): boolean {
+    return this.#loads?.isFlooded(this.#host.nowMs()) ?? false;
   }
 
   /** `time` is given for an ask that may be refused. It is as of `arrivedAtMs`, whose default is now. */
@@ -110,7 +122,7 @@ export class SharedLine<Item> {
     if (time) this.#asks--;
     const { shedBy } = entry;
     deliver(item, time && { time: later(time, nowMs - sinceMs), shedBy });
-    const endMs = this.#host.nowMs();
+    const endMs = this.#endMs = this.#host.nowMs();
     loads.add(actor, endMs - nowMs, endMs);
     if (this.#asks === 0 && !loads.isFlooded(endMs)) this.#loads = undefined;
   }
@@ -127,6 +139,10 @@ export class SharedLine<Item> {
   /** Marks the asks that must be refused. */
   #search(loads: Loads, nowMs: number): void {
     this.#searchAtMs = nowMs + SEARCH_MS + (this.size / SEARCHED_PER_MS | 0);
+    const leader = this.#leader?.();
+    if (leader?.isFlooded(nowMs)) loads.shared.follow(leader, nowMs);
+    const readyMs = Math.max(this.#endMs, this.#entries[this.#at]!.sinceMs);
+    const beside = Number(nowMs - readyMs > CROWDED_MS);
     const lines = new Map<LoadShedder, Entry<Item>[]>();
     for (const shedder of loads.heaviest(nowMs)) lines.set(shedder, []);
     for (let at = this.#at; at < this.#entries.length; at++) {
@@ -135,7 +151,7 @@ export class SharedLine<Item> {
       lines.get(loads.shedderOf(actor))?.push(entry);
     }
     for (const [shedder, line] of lines) {
-      for (const late of shedder.shed(line, deadlineOf, nowMs)) {
+      for (const late of shedder.shed(line, deadlineOf, nowMs, false, beside)) {
         late.shedBy = shedder;
       }
     }
@@ -143,29 +159,37 @@ export class SharedLine<Item> {
 }
 
 /** The time that each actor has lately taken, and the groups that follow from that. */
-class Loads {
+export class Loads {
   /** When the measuring began. */
   readonly sinceMs: number;
+  /** That of the actors that aren't hot. */
+  readonly shared: LoadShedder;
   readonly #host: SharedLineHost;
+  readonly #hotShare: number;
   readonly #spentMs = new Map<string, number>();
   readonly #hot = new Map<string, LoadShedder>();
-  readonly #others: LoadShedder;
   #totalMs = 0;
   #halvedAtMs: number;
   #turns = 0;
 
-  constructor(host: SharedLineHost) {
+  /** An actor is hot from `hotShare` of the time on. */
+  constructor(host: SharedLineHost, hotShare: number = HOT_SHARE) {
     this.#host = host;
-    this.#others = host.newShedder(host.node);
+    this.#hotShare = hotShare;
+    this.shared = this.#newShedder(host.node);
     this.sinceMs = this.#halvedAtMs = host.nowMs();
   }
 
   shedderOf(actor: string): LoadShedder {
-    return this.#hot.get(actor) ?? this.#others;
+    return this.#hot.get(actor) ?? this.shared;
+  }
+
+  isShared(actor: string): boolean {
+    return !this.#hot.has(actor);
   }
 
   isFlooded(nowMs: number): boolean {
-    return this.#others.isFlooded(nowMs) ||
+    return this.shared.isFlooded(nowMs) ||
       this.#hot.values().some((each) => each.isFlooded(nowMs));
   }
 
@@ -174,8 +198,8 @@ class Loads {
     const spentMs = (this.#spentMs.get(actor) ?? 0) + ms;
     this.#spentMs.set(actor, spentMs);
     this.#totalMs += ms;
-    if (spentMs > HOT_SHARE * this.#totalMs && !this.#hot.has(actor)) {
-      this.#hot.set(actor, this.#host.newShedder(actor));
+    if (spentMs > this.#hotShare * this.#totalMs && !this.#hot.has(actor)) {
+      this.#hot.set(actor, this.#newShedder(actor));
     }
     const isDue = ++this.#turns >= HALF_LIFE_TURNS &&
       nowMs - this.#halvedAtMs >= HALF_LIFE_MS;
@@ -189,22 +213,27 @@ class Loads {
     for (const [actor, shedder] of this.#hot) {
       const spentMs = this.#spentMs.get(actor) ?? 0;
       if (
-        spentMs >= HOT_SHARE / 2 * this.#totalMs || shedder.isFlooded(nowMs)
+        spentMs >= this.#hotShare / 2 * this.#totalMs ||
+        shedder.isFlooded(nowMs)
       ) {
         groups.set(shedder, spentMs);
         othersMs -= spentMs;
       } else this.#hot.delete(actor);
     }
-    groups.set(this.#others, othersMs);
+    groups.set(this.shared, othersMs);
     const heavyMs = HEAVY_SHARE * Math.max(...groups.values());
     return [...groups.keys()].filter((shedder) =>
       groups.get(shedder)! > heavyMs || shedder.isFlooded(nowMs)
     );
   }
 
+  #newShedder(actor: string): LoadShedder {
+    return Object.assign(this.#host.newShedder(actor), { isShared: true });
+  }
+
   /** Also forgets the actors that are far from hot. Their time stays in the total. */
   #halve(nowMs: number): void {
-    const leastMs = HOT_SHARE / 4 * this.#totalMs;
+    const leastMs = this.#hotShare / 4 * this.#totalMs;
     for (const [actor, ms] of this.#spentMs) {
       if (ms > leastMs) this.#spentMs.set(actor, ms / 2);
       else this.#spentMs.delete(actor);

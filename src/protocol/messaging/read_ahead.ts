@@ -40,13 +40,18 @@ export class ReadAhead {
 
   /** Calls `onInvalid` when it is the turn of an invalid message. */
   constructor(host: SharedLineHost, peer: () => Peer, onInvalid: () => void) {
-    this.#line = new SharedLine(host);
+    this.#line = new SharedLine(host, () => peer().heldShedder);
     this.#peer = peer;
     this.#onInvalid = onInvalid;
   }
 
   get isEmpty(): boolean {
     return this.#line.size === 0 && !this.#remainder;
+  }
+
+  /** Whether all messages must join the line. During a flood, its shedders would otherwise miss a part of the load. */
+  get isInUse(): boolean {
+    return !this.isEmpty || this.#line.isFlooded;
   }
 
   get isFull(): boolean {
