@@ -14,6 +14,12 @@ export const NOTED_MAX = 32;
 /** Records with more fields than that. Even counting their fields would slow each step. */
 const large = new WeakSet<object>();
 
+/** Unlike `getOwnPropertyDescriptor`, it allocates nothing. */
+const lookupGetter: (key: string) => unknown = Reflect.get(
+  {},
+  "__lookupGetter__",
+);
+
 export class ContextNotes {
   /** By object. `was` is its copy. */
   readonly pairs = new Map<unknown, Pair>();
@@ -63,13 +69,18 @@ export class ContextNotes {
     else if (room === NOTED_MAX && large.has(is)) size = Infinity;
     else if ((size = Object.keys(is).length) > NOTED_MAX) large.add(is);
     if (this.size + size > room) return;
+    if (isPlainObject(is) && hasGetter(is)) return;
     this.size += size;
-    try {
-      this.pairs.set(is, { was: copyOf(is), is, parent, key });
-    } catch {
-      // A getter has thrown. The error surfaces if its field is stored or read.
-    }
+    this.pairs.set(is, { was: copyOf(is), is, parent, key });
   }
+}
+
+/** A copy would run it, which may be slow or throw. */
+function hasGetter(record: object): boolean {
+  for (const key in record) {
+    if (lookupGetter.call(record, key)) return true;
+  }
+  return false;
 }
 
 function copyOf(part: object): object {
