@@ -22,11 +22,11 @@ const KEYS_PAGE = 64;
 const LATE_MAX = 64;
 
 /**
- * Returns up to `page.limit` tickets for whose keys the ledger has room, and moves its lap on. It stops before more than `freeMax`
- * of them belong to actors without a holder.
+ * Returns up to `page.limit` tickets for whose keys the ledger has room, and moves its lap on. Once it has `freeMax`, it
+ * stops before the next actor without a holder.
  */
 export async function nextTickets(
-  store: WorkQueues,
+  store: Pick<WorkQueues, "findWaitingKeys" | "findTickets">,
   page: QueuePage,
   ledger: QueueLedger,
   freeMax = Infinity,
@@ -52,14 +52,16 @@ export async function nextTickets(
     ),
     ({ key }) => key,
   );
-  const next = new Set<WaitingTicket>();
+  const next = new Set<WaitingTicket>(), ids = new Set<string>();
   choose: for (let at = 0; at < share; at++) {
     for (const [key, lap] of turns) {
       const ticket = byKey.get(key)?.[at];
       if (!ticket || next.size === page.limit || at >= ledger.room(key)) {
         continue;
       }
-      if (ticket.holder === null && freeMax-- <= 0) break choose;
+      const isFree = ticket.holder === null && !ids.has(ticket.id);
+      if (isFree && next.size >= freeMax) break choose;
+      ids.add(ticket.id);
       next.add(ticket);
       ledger.lap = lap;
     }
@@ -69,7 +71,7 @@ export async function nextTickets(
 
 /** Yields the lap as it is after the turn of each key: the rest of this lap, and then a new one. */
 async function* turnsFrom(
-  store: WorkQueues,
+  store: Pick<WorkQueues, "findWaitingKeys">,
   page: QueuePage,
   { lap: current, hasPriorities }: QueueLedger,
 ): AsyncGenerator<Lap> {

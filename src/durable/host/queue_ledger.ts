@@ -4,6 +4,9 @@
  * Work counts against both limits from its grant on. Once it has started, its ticket counts for concurrency. Its time for the
  * rate is taken only after that, so a slow start never moves two starts closer together than the rate allows.
  *
+ * Until a process removes a grant, its work counts twice for concurrency. So a process also notes its _load_: how much it runs
+ * and has been granted. That can only fall until its next write, and so limits the double count without a round of its own.
+ *
  * @module
  */
 import type { WorkLimits, WorkPolicy } from "../../api/durable_work.ts";
@@ -55,6 +58,10 @@ export class QueueLedger {
   readonly #stored: string | undefined;
   /** The number of reserved places, by lease. */
   readonly places = new Map<string, number>();
+  /** The latest load of each process that has grants. */
+  readonly #loads: Map<string, number>;
+  /** By lease, how many grants are known to count a second time by their tickets. */
+  readonly #doubles = new Map<string, number>();
   grants: Grant[] = [];
   lap: Lap;
 
@@ -66,6 +73,7 @@ export class QueueLedger {
       lap = { after: "", orderMax: 0 },
       starts = [],
       perMs,
+      loads = {},
     } = JSON.parse(state.text ?? "{}");
     for (const grant of grants as Grant[]) {
       const { key, lease } = grant;
@@ -75,6 +83,7 @@ export class QueueLedger {
       }
     }
     this.lap = lap;
+    this.#loads = new Map(Object.entries(loads));
     this.#perMs = [policy, policy.perKey].map((limits, at) =>
       limits?.rate?.perMs ?? perMs?.[at]
     );
@@ -102,7 +111,16 @@ export class QueueLedger {
         Array(count).fill({ id: "", work: "", key: PLACE, lease })
       ),
     );
-    return JSON.stringify({ grants, lap, starts: [...this.#starts], perMs });
+    const loads = this.#loads.size > 0
+      ? Object.fromEntries(this.#loads)
+      : undefined;
+    return JSON.stringify({
+      grants,
+      lap,
+      starts: [...this.#starts],
+      perMs,
+      loads,
+    });
   }
 
   get hasPriorities(): boolean {
@@ -127,7 +145,8 @@ export class QueueLedger {
     const { concurrency = Infinity } = this.#limitsOf(key);
     const { running } = this.#state;
     const runs = key === ALL
-      ? running.values().reduce((sum, count) => sum + count, 0)
+      ? running.values().reduce((sum, count) => sum + count, 0) -
+        this.#doubles.values().reduce((sum, count) => sum + count, 0)
       : running.get(key) ?? 0;
     return Math.min(
       concurrency - runs - this.#granted(key),
@@ -168,7 +187,30 @@ export class QueueLedger {
     const granted = this.grants.filter((grant) =>
       grant.lease === lease && grant.offeredUntilMs === undefined
     );
-    return (runningByLease?.get(lease) ?? 0) + granted.length;
+    return (runningByLease?.get(lease) ?? 0) + granted.length -
+      (this.#doubles.get(lease) ?? 0);
+  }
+
+  /** Finds the grants that count twice. Call it once, after removing the grants that are used, and before adding any. */
+  findDoubles(): void {
+    for (const [lease, load] of this.#loads) {
+      if (!this.#state.leases.includes(lease)) this.#loads.delete(lease);
+      else this.#doubles.set(lease, Math.max(0, this.loadOf(lease) - load));
+    }
+  }
+
+  /**
+   * Notes the load of the process that is about to write the ledger, and returns whether it has. The store counts runs only
+   * while work waits, and work in a reserved place starts without a write.
+   */
+  noteLoad(lease: string): boolean {
+    const { hasWaiting, runningByLease } = this.#state;
+    const isKnown = hasWaiting && runningByLease !== undefined &&
+      !this.places.get(lease) &&
+      this.grants.some((grant) => grant.lease === lease);
+    if (isKnown) this.#loads.set(lease, this.loadOf(lease));
+    else this.#loads.delete(lease);
+    return isKnown;
   }
 
   /** Counts work that has started by now. */
