@@ -4,7 +4,7 @@
  * @module
  */
 import type { AnyStateMachine, StateValue } from "xstate";
-import type { Logic } from "./logic.ts";
+import { isWork, type Logic } from "./logic.ts";
 
 /** An action, guard or delay: inline, or the name of an implementation. */
 export type Implementation = string | ((...given: never) => unknown) | {
@@ -133,6 +133,16 @@ export function machinesIn(root: unknown): readonly AnyStateMachine[] {
     }
   }
   return [...all];
+}
+
+/** The work of a machine and of its child machines, each with its name. */
+export function workIn(root: unknown): readonly (readonly [string, Logic])[] {
+  return machinesIn(root).flatMap((machine) =>
+    Object.keys(machine.implementations.actors).flatMap((name) => {
+      const logic = logicOf(machine, name);
+      return logic && isWork(logic) ? [[name, logic] as const] : [];
+    })
+  );
 }
 
 /** Returns the logic of a child, by its name or the position of an inline `invoke`. */

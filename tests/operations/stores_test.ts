@@ -213,7 +213,13 @@ Deno.test(
       "INSERT INTO durable_inbox (recipient, body) VALUES ('rookery.create:order/7', '!null') RETURNING number";
     const url = await filled(await newSchema());
     const before = Number(await sql(url, create));
-    await assert.rejects(copied(url, newFile()), /has created order\/7/);
+    const carried = await copied(
+      await copied(url, newFile()),
+      await newSchema(),
+    );
+    const waiting =
+      "SELECT body FROM durable_inbox WHERE recipient = 'rookery.create:order/7'";
+    assert.deepEqual(await sql(carried, waiting), [["!null"]]);
     await sql(url, "DELETE FROM durable_inbox");
     const back = await copied(await copied(url, newFile()), await newSchema());
     // A deletion may have made all numbers up to that one void.

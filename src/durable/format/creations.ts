@@ -1,5 +1,5 @@
 /**
- * Calls of `create` that a program's transaction has stored, and no replica has processed yet.
+ * Calls of `create` that a program's transaction or a handler has stored, and no replica has processed yet.
  *
  * Each is a row in the inbox table, for a recipient of its own: replicas of 1d90da6a would drop it from the actor's inbox. A
  * replica reads both inboxes together, and negates the numbers of creations, also in the `consumed` of a commit.

@@ -22,7 +22,7 @@ export interface Abilities {
   readonly keepsRefused: boolean;
   /** Another `load` may decrypt states. Without `sealText`, postponed events must then stay in them, or they would be plain text. */
   readonly takesBacklogRows: boolean;
-  /** Whether `create` can join a transaction, so that an absent actor may have a creation waiting. */
+  /** Whether an inbox can hold creations, so that an absent actor may have a creation waiting. */
   readonly takesCreations: boolean;
 }
 
@@ -47,7 +47,7 @@ export function abilitiesOf(
     checksUnseen: make?.hasOwnAppend === true,
     keepsRefused: make?.hasHistory === true,
     takesBacklogRows: store.sealText !== undefined || make?.hasOwnLoad === true,
-    takesCreations: store.addLetterWithin !== undefined && make !== undefined,
+    takesCreations: make !== undefined,
   };
 }
 

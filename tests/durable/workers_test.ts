@@ -1,0 +1,425 @@
+/** Pools of workers, and what their handlers, logs and finished actors can do, on a simulated clock. */
+import assert from "node:assert/strict";
+import { fromHandlers, type NodeEvent, reply, startNode } from "rookery";
+import { append, logOf, MemoryStore, now, refTo } from "rookery/durable";
+import { connect } from "rookery/client";
+import { serve } from "rookery/serve";
+import { simulation } from "rookery/sim";
+import {
+  createActor,
+  createMachine,
+  enqueueActions,
+  fromCallback,
+  fromPromise,
+  setup,
+} from "xstate";
+import { shareOf } from "../../src/durable/host/slots.ts";
+import type { DurableStore } from "../../src/ports/store.ts";
+import type { World } from "../../src/ports/world.ts";
+import {
+  changed,
+  failure,
+  hidingWriters,
+  intercepted,
+} from "../support/store_link.ts";
+import { build, cases, once, type Pool, repo, until } from "./workers_cases.ts";
+
+interface SimulatedPool extends Pool {
+  store: DurableStore;
+  readonly world: Pick<World, "clock" | "random">;
+  readonly events: NodeEvent[];
+}
+
+function test(name: string, check: (pool: SimulatedPool) => Promise<void>) {
+  Deno.test(name, async () => {
+    const sim = simulation({ seed: 1 });
+    await using stack = new AsyncDisposableStack();
+    let count = 0;
+    const pool: SimulatedPool = {
+      store: new MemoryStore(),
+      world: sim.host("10.0.1.1"),
+      events: [],
+      jobMs: 2_000,
+      sleep: (ms) => new Promise((done) => sim.clock.setTimeout(done, ms)),
+      async start() {
+        let isCut = false;
+        const link = intercepted(
+          pool.store,
+          (call) => isCut ? failure() : call(),
+        );
+        const node = await startNode(
+          {
+            topologies: {},
+            durable: { store: hidingWriters(link) },
+            drain_ms: 0,
+          },
+          sim.host(`10.0.0.${++count}`),
+          (event) => pool.events.push(event),
+        );
+        stack.defer(() => sim.settle(node.stop()));
+        return Object.assign(node, { cut: () => void (isCut = true) });
+      },
+    };
+    await sim.clock.settle(check(pool), 600_000);
+  });
+}
+
+for (const [name, check] of Object.entries(cases)) test(name, check);
+
+const quick = setup({
+  actors: {
+    run: fromPromise(() => Promise.resolve()),
+    listen: fromCallback(() => {}),
+  },
+});
+const slots = (concurrency: number) => ({
+  work: { run: { perNode: { concurrency } } },
+});
+const reported = ({ events }: SimulatedPool, pattern: RegExp) =>
+  events.filter((event) => pattern.test(JSON.stringify(event))).length;
+
+Deno.test("a share grows by what the slots and versions of other nodes leave", () => {
+  const limited = ["q"],
+    share = (...others: object[]) => shareOf("q", 9, others as never);
+  assert.equal(share({ limited }, { limited }), 3);
+  assert.equal(share({ limited }, {}), 5);
+  assert.equal(share({ limited }, { limited, unfit: limited }), 5);
+  assert.equal(share({ limited }, { limited, slots: { q: 1 } }), 4);
+  assert.equal(
+    share({ limited, slots: { q: 7 } }, { limited, slots: { q: 0 } }),
+    5,
+  );
+  assert.equal(shareOf("q", Infinity, [{ limited }] as never), Infinity);
+});
+
+test("a node without any policy runs what a node with 0 leaves", async (pool) => {
+  const [server, agent] = [await pool.start(), await pool.start()];
+  server.host("job", quick.createMachine(once()), slots(0));
+  agent.host("job", quick.createMachine(once()));
+  for (let key = 0; key < 8; key++) {
+    await pool.sleep(3_000);
+    await server.actor("job", `${key}`).create();
+    await server.actor("job", `${key}`).result({ timeoutMs: 1_000 });
+  }
+});
+
+test("an old node that can't run the jobs leaves its share to the new one", async (pool) => {
+  let running = 0;
+  const run = fromPromise(() => (running++, pool.sleep(20_000)));
+  const [old, node] = [await pool.start(), await pool.start()];
+  const gate = setup({ actors: { run } }).createMachine({
+    ...once() as object,
+    version: "1",
+  });
+  node.host("job", gate, { ...slots(0), replace: true });
+  for (const key of "abcd") await node.actor("job", key).create();
+  const work = { run: { concurrency: 4 } };
+  old.host(
+    "job",
+    setup({ actors: { run } }).createMachine({
+      ...once() as object,
+      version: "0",
+    }),
+    { work },
+  );
+  await pool.sleep(1_500);
+  node.host("job", gate, { work, replace: true });
+  await pool.sleep(1_000);
+  assert.equal(running, 4);
+});
+
+test("work for which no node has a slot is a problem until one comes", async (pool) => {
+  const server = await pool.start();
+  server.host("job", quick.createMachine(once()), slots(0));
+  await server.actor("job", "1").create();
+  await pool.sleep(9_000);
+  assert.deepEqual(await server.problems(), []);
+  await pool.sleep(60_000);
+  assert.match(
+    JSON.stringify(await server.problems()),
+    /queue_stalled.*is 0 on all nodes/,
+  );
+  (await pool.start()).host("job", quick.createMachine(once()), slots(1));
+  await server.actor("job", "1").result();
+  await pool.sleep(400_000);
+  assert.deepEqual(await server.problems(), []);
+});
+
+test("a node warns once if a callback keeps an actor from its work", async (pool) => {
+  const node = await pool.start();
+  node.host("job", quick.createMachine(once()), slots(0));
+  const listening = {
+    ...once() as object,
+    invoke: { src: "listen" as const },
+    on: { poke: {} },
+  };
+  node.host("pinned", quick.createMachine(listening), slots(0));
+  node.host("fine", quick.createMachine(listening), slots(1));
+  for (const type of ["job", "pinned", "fine"]) {
+    for (const _ of [1, 2]) {
+      await node.actor(type, "1").ask({ type: "poke" }).catch(() => {});
+    }
+  }
+  const warnings = pool.events.filter(({ type }) => type === "store_warning");
+  assert.equal(warnings.length, 1);
+  assert.match(
+    Object(warnings[0]).message,
+    /^pinned: "run" can't start while "listen" keeps/,
+  );
+});
+
+test("perNode starts nothing on a store that can't count a node's work", async (pool) => {
+  const { store } = pool;
+  pool.store = changed(store, {
+    readQueue: async (...given) => ({
+      ...await store.readQueue!(...given),
+      runningByLease: undefined!,
+    }),
+  });
+  const node = await pool.start();
+  node.host("job", quick.createMachine(once()), slots(1));
+  await node.actor("job", "1").create();
+  await until(pool, () => reported(pool, /perNode needs a store/));
+  assert.equal((await node.actor("job", "1").waiting()).for, "limit");
+});
+
+test("host refuses invalid slots and logs", async (pool) => {
+  const node = await pool.start(), machine = quick.createMachine(once());
+  for (
+    const [options, problem] of [
+      [slots(-1), /perNode.concurrency: expected a whole number from 0/],
+      [slots(1.5), /perNode.concurrency: expected a whole number from 0/],
+      [{ work: { run: { perNode: {} } } }, /perNode.concurrency: is missing/],
+      [{ logs: { out: { keepAttempts: true } } }, /no effect without pipedBy/],
+      [{ logs: { out: { pipedBy: "jobs" } } }, /No invoke of work has this id/],
+    ] as const
+  ) assert.throws(() => node.host("job", machine, options as never), problem);
+  const parent = createMachine({ invoke: { id: "child", src: machine } });
+  assert.throws(
+    () => node.host("job", parent, { logs: { out: { pipedBy: "child" } } }),
+    /No invoke/,
+  );
+  node.host("job", parent, { logs: { out: { pipedBy: "job" } } });
+});
+
+test("in pipedBy, a name from setup wins over an equal id", async (pool) => {
+  const piping = (text: string) =>
+    fromPromise(({ self }) => logOf(self, "out").pipe([text]));
+  const machine = setup({
+    actors: { run: piping("named"), other: piping("id") },
+  }).createMachine({
+    invoke: [{ src: "run" }, { id: "run", src: "other", onError: {} }],
+  });
+  const node = await pool.start();
+  node.host("job", machine, { logs: { out: { pipedBy: "run" } } });
+  await node.actor("job", "1").create();
+  const all = await Array.fromAsync(
+    node.actor("job", "1").log("out").follow({ untilEnd: true }),
+  );
+  assert.deepEqual(all.map(({ value }) => value), ["named"]);
+});
+
+test("keepAttempts works for a run that began before it was deployed", async (pool) => {
+  const run = fromPromise(({ self }) => logOf(self, "out").pipe(["line"]));
+  const machine = setup({ actors: { run } }).createMachine(once());
+  const node = await pool.start(), job = node.actor("job", "1");
+  node.host("job", machine, slots(0));
+  await job.create();
+  const logs = { out: { pipedBy: "job", keepAttempts: true } };
+  node.host("job", machine, { ...slots(1), logs, replace: true });
+  await job.result();
+  assert.equal((await job.log("out").read()).length, 1);
+});
+
+test("in work, a bad entry or creation fails its call of enqueue", async (pool) => {
+  const mistakes: [RegExp, (enqueue: never, self: never) => unknown][] = [
+    [/Invalid name for a log/, ({ append }) => append("rookery.x", 1)],
+    [/An entry of the log "out"/, ({ append }) => append("out", () => {})],
+    [/"piped"/, ({ append }) => append("piped", 1)],
+    [/without a key/, ({ create }) => create("build/1")],
+    [/hosts its type as durable/, ({ create }) => create(refTo("nobody", "1"))],
+    [/hosts its type as durable/, ({ create }) => create(refTo("memory", "1"))],
+    [/function/, ({ create }) => create(refTo("build", "1"), () => {})],
+    [
+      /the limit is 1000000/,
+      ({ create }) => create(refTo("build", "1"), "x".repeat(1e6)),
+    ],
+    [/Use enqueue\.append/, () => append("out", 1)],
+  ];
+  const machine = fromHandlers({
+    context: {},
+    work: {
+      async go({ enqueue, self, step }) {
+        await step("charge", () => pool.sleep(1));
+        for (const [error, make] of mistakes) {
+          assert.throws(() => make(enqueue as never, self as never), error);
+        }
+        enqueue.append("out", "good");
+        enqueue.create(refTo("build", "1"), { sha: "abc" });
+      },
+    },
+  });
+  const node = await pool.start();
+  node.host("shop", machine, {
+    logs: { piped: { pipedBy: "go" } },
+    ...{ work: { go: slots(1).work.run } },
+  });
+  node.host("build", build, { requireCreate: true });
+  node.host("memory", repo, { store: false });
+  await node.actor("shop", "1").ask({ type: "go" });
+  assert.equal((await node.actor("shop", "1").log("out").read()).length, 1);
+  assert.equal((await node.actor("build", "1").snapshot()).context.sha, "abc");
+
+  const inMemory = node.actor("memory", "1");
+  await assert.rejects(
+    inMemory.ask({ type: "record", n: 1 }),
+    /saved or in-memory/,
+  );
+  await assert.rejects(
+    inMemory.ask({ type: "push", key: "2" }),
+    /only a durable actor/,
+  );
+});
+
+test("statecharts that a handler calls may still append", async (pool) => {
+  const chart = createMachine({
+    on: {
+      say: {
+        actions: enqueueActions(({ enqueue }) =>
+          enqueue(append("said", 1) as never)
+        ),
+      },
+    },
+  });
+  const node = await pool.start();
+  let later: Promise<unknown> | undefined;
+  node.host("chart", chart);
+  node.host(
+    "caller",
+    fromHandlers({
+      context: {},
+      work: {
+        async go() {
+          await node.actor("chart", "1").ask({ type: "say" });
+          later = pool.sleep(10).then(() => append("said", 2));
+        },
+      },
+    }),
+  );
+  await node.actor("caller", "1").ask({ type: "go" });
+  await later;
+  assert.equal((await node.actor("chart", "1").log("said").read()).length, 1);
+});
+
+Deno.test("under createActor, a handler's entries stay in memory", async () => {
+  const actor = createActor(repo).start();
+  actor.send({ type: "record", n: 7 });
+  assert.equal((await logOf(actor, "builds").read())[0]!.value, 7);
+});
+
+test("a finished actor stores nothing for an answer, and runs nothing else", async (pool) => {
+  const ran: string[] = [],
+    say = (answer: unknown) => reply(() => answer as never);
+  const final = {
+    type: "final",
+    on: {
+      named: { actions: "named" },
+      params: { actions: { type: "named", params: ({ event }) => event.n } },
+      guarded: [
+        { guard: ({ event }) => event.n === 1, actions: say("one") },
+        { actions: say("other") },
+      ],
+      time: { actions: reply(() => now() > 0 as never) },
+      both: { actions: [say("both"), () => ran.push("both")] },
+      custom: { actions: () => ran.push("custom") },
+      empty: {},
+      moves: { target: "#start", actions: say("moved") },
+      late: { actions: reply(() => ran.push("late"), { to: () => undefined }) },
+      promised: { actions: say(Promise.resolve(1)) },
+      throws: { actions: reply(() => assert.fail("no report") as never) },
+    },
+  };
+  const machine = createMachine(
+    {
+      type: "parallel",
+      states: {
+        a: { initial: "over", states: { over: { type: "final" } } },
+        b: {
+          initial: "start",
+          on: { above: { actions: say("above") } },
+          states: {
+            start: { id: "start", always: "over" },
+            over: final as never,
+          },
+        },
+      },
+    },
+    { actions: { named: reply((_, params) => (params ?? "named") as never) } },
+  );
+  const node = await pool.start(), actor = node.actor("job", "1");
+  node.host("job", machine);
+  await actor.create();
+  const { seq } = (await pool.store.load("job/1"))!;
+  const ask = (type: string, n?: number) =>
+    actor.ask({ type, n }, { id: `${type} ${n}` });
+  assert.deepEqual(
+    await Promise.all([
+      ask("named"),
+      ask("params", 7),
+      ask("guarded", 1),
+      ask("guarded", 2),
+      ask("time"),
+    ]),
+    ["named", 7, "one", "other", true],
+  );
+  for (const type of ["both", "custom", "empty", "moves", "late", "above"]) {
+    await assert.rejects(ask(type), { code: "exit" }, type);
+  }
+  await assert.rejects(
+    ask("promised"),
+    /cannot answer promised with a promise/,
+  );
+  await assert.rejects(ask("throws"), /no report/);
+  assert.deepEqual([ran, (await pool.store.load("job/1"))!.seq], [[], seq]);
+
+  await actor.enqueue({ type: "named" });
+  await until(pool, () => reported(pool, /message_dropped/));
+});
+
+test("a finished actor answers a page, whichever replica serves it", async (pool) => {
+  const nodes = [await pool.start(), await pool.start()];
+  for (const node of nodes) node.host("build", build, { requireCreate: true });
+  await pool.sleep(2_000);
+  await nodes[0]!.actor("build", "1").create({ sha: "abc" });
+  const { clock, random } = pool.world;
+  for (const node of nodes) {
+    const view = {
+      snapshot: ({ value }: { value: unknown }) => ({ value }),
+      replies: { report: (answer: unknown) => answer },
+    };
+    const api = serve(
+      node,
+      {
+        build: {
+          events: ["go", "report", "charge"],
+          authorize: () => true,
+          view,
+        },
+      },
+      { identify: () => "ann", clock },
+    );
+    const fetch = (url: string, init: RequestInit) =>
+      api(new Request(url, init));
+    const client = connect("http://localhost/api", { clock, random, fetch });
+    const page = client.actor("build", "1");
+    page.subscribe(() => {});
+    if (node === nodes[0]) await page.ask({ type: "go" });
+    await until(pool, () => Object(page.getSnapshot()).value === "passed");
+    const { seq } = (await pool.store.load("build/1"))!;
+    assert.equal(await page.ask({ type: "report" }), "abc passed");
+    await assert.rejects(page.ask({ type: "charge" }), { code: "exit" });
+    assert.equal(await page.ask({ type: "report" }), "abc passed");
+    assert.equal((await pool.store.load("build/1"))!.seq, seq);
+    client.close();
+  }
+});
