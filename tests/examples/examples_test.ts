@@ -31,6 +31,12 @@ function run(
   return host.spawn([...command, ...args], options);
 }
 
+function runJobs(host: Host, name: string, cwd: string): RunningProcess {
+  const permissions = ["--allow-net", "--allow-read", "--allow-write"];
+  const program = `${examples}jobs/${name}.ts`;
+  return host.spawn([Deno.execPath(), "run", ...permissions, program], { cwd });
+}
+
 Deno.test({
   name: "example: a second process calls the counter",
   ignore: needs("ip"),
@@ -77,25 +83,27 @@ Deno.test({
 });
 
 Deno.test({
-  name: "example: jobs go on when a worker crashes, and when one is killed",
+  name: "example: jobs go on when one fails, and when a worker is killed",
   ignore: needs("ip"),
 }, async () => {
   await using host = await loneHost();
-  const workers = [run(host, "jobs/worker.ts"), run(host, "jobs/worker.ts")];
-  const giver = run(host, "jobs/giver.ts");
-  await Promise.all(workers.map((worker) => worker.waitFor(/^Job/)));
-  // The other worker continues, whether or not this one had finished its job.
-  workers[0]!.kill("SIGKILL");
-  await giver.waitFor(/^15 /);
-  const results = Array.from({ length: 15 }, (_, at) => {
-    const n = at + 1;
-    return n === 13 ? /crashed while handling "square": RangeError: 13/ : n;
-  });
-  for (const [at, result] of results.entries()) {
-    const line = giver.lines[at]!;
-    if (result instanceof RegExp) assert.match(line, result);
-    else assert.equal(line, `${result} × ${result} = ${result ** 2}`);
-  }
+  const cwd = await Deno.makeTempDir();
+  const workers = [runJobs(host, "worker", cwd), runJobs(host, "worker", cwd)];
+  const giver = runJobs(host, "giver", cwd);
+  // The other worker continues, whether or not this one had finished its jobs.
+  const first = await Promise.any(
+    workers.map((worker) => worker.waitFor(/^Job/).then(() => worker)),
+  );
+  first.kill("SIGKILL");
+  await giver.waitFor(/^19 /);
+  const results = Array.from(
+    { length: 20 },
+    (_, n) =>
+      `${n} × ${n} = ${n === 13 ? "RangeError: 13 is bad luck" : n ** 2}`,
+  );
+  assert.deepEqual(giver.lines, results);
+  await Promise.all([giver, ...workers].map((each) => each.stop()));
+  await Deno.remove(cwd, { recursive: true });
 });
 
 Deno.test({
@@ -121,9 +129,11 @@ Deno.test({
   await run(host, "counter/host.ts").waitFor(/The counter runs/);
   await run(host, "printer/office.ts").waitFor(/The overlay runs/);
   await run(host, "chat/chat.ts", [], { input: true }).waitFor(/^Online/);
-  run(host, "jobs/worker.ts");
-  await run(host, "jobs/giver.ts").waitFor(/ = /);
+  const cwd = await Deno.makeTempDir(), worker = runJobs(host, "worker", cwd);
+  await runJobs(host, "giver", cwd).waitFor(/ = /);
   const sockets = (await host.run(["ss", "-Hlntu"])).trim().split("\n");
+  await worker.stop();
+  await Deno.remove(cwd, { recursive: true });
   assert(sockets.length >= 6);
   assert.doesNotMatch(
     await host.ip("maddress", "show", "dev", "eth0"),

@@ -1,29 +1,15 @@
-/** Gives one job after the other to the workers: `deno run --allow-net giver.ts` */
-import process from "node:process";
-import { setTimeout } from "node:timers";
-import { startNode, waitForMembers } from "rookery";
-import type { Actors } from "./worker.ts";
+/** Queues 20 jobs for the workers, and prints the results: `deno run --allow-net --allow-read --allow-write giver.ts` */
+import { startWith } from "./job.ts";
 
-const node = await startNode<Actors>({
-  topologies: {}, // no discovery on the network
-  distribution: { cookie: "biscuit", connect: [{ epmd: "localhost" }] },
-});
-const jobs = node.group("jobs");
-await waitForMembers(jobs);
+const node = await startWith(0); // runs no jobs itself
 
-let isRunning = true;
-const stop = () => isRunning = false;
-process.on("SIGINT", stop).on("SIGTERM", stop);
-
-for (let n = 1; isRunning; n++) {
-  try {
-    // If a worker dies during the job, another one does it again.
-    const options = { timeoutMs: 5_000, retries: 1 };
-    const square = await jobs.ask({ type: "square", n }, options);
-    console.log(`${n} × ${n} = ${square}`);
-  } catch (error) {
-    console.log(String(error));
-  }
+const jobs = Array.from(
+  { length: 20 },
+  () => node.actor("job", crypto.randomUUID()),
+);
+for (const [n, job] of jobs.entries()) await job.create(n);
+// If a worker dies during a job, another one does it again.
+for (const [n, job] of jobs.entries()) {
+  console.log(`${n} × ${n} = ${await job.result({ timeoutMs: Infinity })}`);
 }
 await node.stop();
-setTimeout(() => process.exit(), 5_000).unref();

@@ -317,31 +317,26 @@ Deno.test("first/keyed: a room moves with its state when its node stops", async 
 });
 
 Deno.test("jobs: if one worker dies, another does its job", async () => {
-  const worker = await load("examples/jobs/worker.ts", {
-    until: "await new Promise((stop)",
-    fakes: ["console", "crypto", "setTimeout"],
-  });
-  const giver = await load("examples/jobs/giver.ts", {
-    until: "await node.stop",
-    edits: [[/let isRunning[^]*?n\+\+\)/, "async function give(n)"]],
-    fakes: ["console"],
-    result: "{ root: node.root, stop: () => node.stop(), give }",
-  });
-  await search(async (start) => {
-    let workers = 0, printed = "";
-    const console = { log: (line: string) => printed = line };
-    const cluster = await start({
-      ...pairOf(worker, ({ world: { clock } }) => ({
-        console: silent,
-        crypto: { randomUUID: () => ++workers },
-        setTimeout: clock.setTimeout.bind(clock),
-      })),
-      giver: (host) => giver({ startNode: startOn(host), console }),
+  const program = (slots: number) =>
+    load("examples/jobs/job.ts", {
+      fakes: ["console", "setTimeout"],
+      result: `await startWith(${slots})`,
     });
-    await cluster.request((node) => node.give(3), { on: "giver" });
-    await cluster.eventually(() => {
-      // The giver retries once, so a second dead worker can fail the job.
-      assert.match(printed, workers > 3 ? /3 × 3 = 9|Error/ : /3 × 3 = 9/);
+  const [worker, giver] = [await program(2), await program(0)];
+  await search(async (start) => {
+    const fakes = ({ world: { clock } }: ExploreHost) => ({
+      console: silent,
+      setTimeout: clock.setTimeout.bind(clock),
+    });
+    const cluster = await start({
+      ...pairOf(worker, fakes),
+      giver: (host) => giver({ startNode: startOn(host), ...fakes(host) }),
+    });
+    await cluster.request((node) => node.actor("job", "3").create(3), {
+      on: "giver",
+    });
+    await cluster.eventually(async ({ giver }) => {
+      assert.equal((await giver.actor("job", "3").snapshot()).output, "9");
     });
   }, { faults: ["kill"] });
 });
