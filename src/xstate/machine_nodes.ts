@@ -136,7 +136,9 @@ export function machinesIn(root: unknown): readonly AnyStateMachine[] {
 }
 
 /** The work of a machine and of its child machines, each with its name. */
-export function workIn(root: unknown): readonly (readonly [string, Logic])[] {
+export function workIn(
+  root: unknown,
+): readonly (readonly [string, Logic & { hasSteps?: unknown }])[] {
   return machinesIn(root).flatMap((machine) =>
     Object.keys(machine.implementations.actors).flatMap((name) => {
       const logic = logicOf(machine, name);

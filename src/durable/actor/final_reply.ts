@@ -9,6 +9,7 @@
 import type { AnyMachineSnapshot, AnyStateNode } from "xstate";
 import { isBugInReply } from "../../api/failures.ts";
 import { asHost } from "../../xstate/host_context.ts";
+import type { Transition } from "../../xstate/machine_nodes.ts";
 import type { AnyEvent } from "../../xstate/private_types.ts";
 import { abandon } from "../../xstate/rejections.ts";
 import { takeRefusal } from "../../xstate/reply_hooks.ts";
@@ -17,13 +18,21 @@ import { failure, type Outcome } from "../format/message.ts";
 import type { LoadedActor } from "./loaded_actor.ts";
 import { replyOf } from "./replies.ts";
 
+/** XState's types hide this method, which selects the transitions of one state. */
+interface FinalState {
+  next(
+    snapshot: AnyMachineSnapshot,
+    event: AnyEvent,
+  ): readonly Transition[] | undefined;
+}
+
 /** Undefined if the actor isn't done, or its final state has no such transition for the event. */
 export function finalReply(
   actor: LoadedActor,
   event: AnyEvent,
 ): Outcome | undefined {
   const { heldIfAny: held, host } = actor;
-  if (held?.snapshot.status !== "done") return undefined;
+  if (!held || actor.snapshot.status !== "done") return undefined;
   const self = held.members.get(0)!;
   const ask = (): Outcome | undefined => {
     const found = answerOf(actor.snapshot, event, self);
@@ -55,7 +64,7 @@ function answerOf(
     const [transition] = state.next(snapshot, event) ?? [];
     if (!transition) continue;
     const [only, other] = transition.actions;
-    const { type = only, params } = typeof only === "object" ? only : {};
+    const { type = only, params } = Object(typeof only === "object" && only);
     const action = typeof only === "function"
       ? only
       : machine.implementations.actions[type as string];
@@ -68,8 +77,8 @@ function answerOf(
 }
 
 /** A parallel machine ends in several. */
-function finalStates(node: AnyStateNode, value: unknown): AnyStateNode[] {
-  if (node.type === "final") return [node];
+function finalStates(node: AnyStateNode, value: unknown): FinalState[] {
+  if (node.type === "final") return [node as unknown as FinalState];
   const inner = typeof value === "string" ? { [value]: {} } : Object(value);
   return Object.entries(inner).flatMap(([key, below]) =>
     finalStates(node.states[key]!, below)
