@@ -4,13 +4,16 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { fromHandlers, type Node, reply } from "rookery";
+import { fromHandlers, reply } from "rookery";
 import { append, logOf, refTo } from "rookery/durable";
 import { createMachine, fromCallback, fromPromise, setup } from "xstate";
 
+// deno-lint-ignore no-explicit-any
+export type Untyped = any;
+
 export interface Pool {
   /** Starts a node on the shared store. After `cut`, it no longer reaches the store. */
-  start(): Promise<Node & { cut(): void }>;
+  start(): Promise<Untyped>;
   sleep(ms: number): Promise<void>;
   /** How long a job takes, in ms. */
   readonly jobMs: number;
@@ -20,8 +23,7 @@ const patient = { timeoutMs: 120_000 };
 const jobs = ["lint", "test", "build"];
 const each = (make: (job: string) => unknown): never =>
   Object.fromEntries(jobs.map((job) => [job, make(job)])) as never;
-const valuesOf = (entries: readonly { value: unknown }[]) =>
-  entries.map(({ value }) => value);
+const valuesOf = (entries: Untyped[]) => entries.map(({ value }) => value);
 const slots = (concurrency: number) => ({ perNode: { concurrency } });
 
 /** A state that runs `run` once, with this id and input. */
@@ -45,7 +47,7 @@ export async function until(
 
 /** Starts a node for each policy, and waits until all know each other. */
 async function counting(pool: Pool, policies: readonly object[]) {
-  const nodes: Node[] = [], zeros = () => policies.map(() => 0);
+  const nodes: Untyped[] = [], zeros = () => policies.map(() => 0);
   const running = zeros();
   let seen = { runs: zeros(), peaks: zeros(), peak: 0 };
   for (const [at, policy] of policies.entries()) {
@@ -327,7 +329,9 @@ export const cases: Record<string, (pool: Pool) => Promise<void>> = {
     });
     const actor = node.actor("flaky", "1"), log = actor.log("test");
     await actor.create();
-    const followed = await Array.fromAsync(log.follow({ untilEnd: true }));
+    const followed: Untyped[] = await Array.fromAsync(
+      log.follow({ untilEnd: true }),
+    );
     assert.deepEqual(followed.map(({ value, isFirst }) => [value, isFirst]), [
       ["test 1", true],
       ["test 2", undefined],

@@ -22,7 +22,15 @@ import {
   hidingWriters,
   intercepted,
 } from "../support/store_link.ts";
-import { build, cases, once, type Pool, repo, until } from "./workers_cases.ts";
+import {
+  build,
+  cases,
+  once,
+  type Pool,
+  repo,
+  until,
+  type Untyped,
+} from "./workers_cases.ts";
 
 interface SimulatedPool extends Pool {
   store: DurableStore;
@@ -213,7 +221,7 @@ test("in pipedBy, a name from setup wins over an equal id", async (pool) => {
   const node = await pool.start();
   node.host("job", machine, { logs: { out: { pipedBy: "run" } } });
   await node.actor("job", "1").create();
-  const all = await Array.fromAsync(
+  const all: Untyped[] = await Array.fromAsync(
     node.actor("job", "1").log("out").follow({ untilEnd: true }),
   );
   assert.deepEqual(all.map(({ value }) => value), ["named"]);
@@ -232,7 +240,7 @@ test("keepAttempts works for a run that began before it was deployed", async (po
 });
 
 test("in work, a bad entry or creation fails its call of enqueue", async (pool) => {
-  const mistakes: [RegExp, (enqueue: never, self: never) => unknown][] = [
+  const mistakes: [RegExp, (enqueue: Untyped) => unknown][] = [
     [/Invalid name for a log/, ({ append }) => append("rookery.x", 1)],
     [/An entry of the log "out"/, ({ append }) => append("out", () => {})],
     [/"piped"/, ({ append }) => append("piped", 1)],
@@ -249,10 +257,10 @@ test("in work, a bad entry or creation fails its call of enqueue", async (pool) 
   const machine = fromHandlers({
     context: {},
     work: {
-      async go({ enqueue, self, step }) {
+      async go({ enqueue, step }) {
         await step("charge", () => pool.sleep(1));
         for (const [error, make] of mistakes) {
-          assert.throws(() => make(enqueue as never, self as never), error);
+          assert.throws(() => make(enqueue), error);
         }
         enqueue.append("out", "good");
         enqueue.create(refTo("build", "1"), { sha: "abc" });
@@ -324,9 +332,11 @@ test("a finished actor stores nothing for an answer, and runs nothing else", asy
     type: "final",
     on: {
       named: { actions: "named" },
-      params: { actions: { type: "named", params: ({ event }) => event.n } },
+      params: {
+        actions: { type: "named", params: ({ event }: Untyped) => event.n },
+      },
       guarded: [
-        { guard: ({ event }) => event.n === 1, actions: say("one") },
+        { guard: ({ event }: Untyped) => event.n === 1, actions: say("one") },
         { actions: say("other") },
       ],
       time: { actions: reply(() => now() > 0 as never) },

@@ -12,6 +12,7 @@ import { fromPromise, setup } from "xstate";
 import { parseRecord } from "../../src/durable/format/record.ts";
 import { scenario } from "../support/sim_scenario.ts";
 import { hidingWriters, mortalStore } from "../support/store_link.ts";
+import type { Untyped } from "./workers_cases.ts";
 
 const TICK_MS = 100, TICKS = 400, PATIENCE_MS = 1_000;
 
@@ -41,7 +42,7 @@ scenario("work runs where there is room, whatever happens to the nodes", async (
     const own = { slots, allowed: slots, isUp: true, isTaking: true };
     const link = hidingWriters(mortalStore(store, () => own.isUp));
     const durable = { store: link, lease_ms: 2_000 };
-    const node = await sim.settle(
+    const node: Untyped = await sim.settle(
       startNode({ topologies: {}, durable, drain_ms: 1_000 }, world),
     );
     const job = fromPromise<void, string>(async ({ input, signal }) => {
@@ -64,21 +65,24 @@ scenario("work runs where there is room, whatever happens to the nodes", async (
       states: {
         new: {
           always: [
-            { guard: ({ context }) => at < context.length, target: "running" },
+            {
+              guard: ({ context }: Untyped) => at < context.length,
+              target: "running",
+            },
             { target: "done" },
           ],
         },
         running: {
           invoke: {
             src: "job",
-            input: ({ context }) => context[at],
+            input: ({ context }: Untyped) => context[at],
             onDone: "done",
           },
         },
         done: { type: "final" },
       },
     } as never);
-    const machine = setup({ actors: { job } }).createMachine({
+    const machine: Untyped = setup({ actors: { job } }).createMachine({
       version,
       context: ({ input }) => ({ ...input!, length: Object(input).length }),
       type: "parallel",
