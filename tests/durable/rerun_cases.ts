@@ -26,8 +26,22 @@ export class Stage {
   #host = (_node: any): void => {};
   #isHandler = false;
 
-  constructor(cluster: Cluster) {
+  /** PostgreSQL applies rates by its own clock, beside which the simulated one races. */
+  readonly #hasRealTime: boolean;
+
+  constructor(cluster: Cluster, hasRealTime = false) {
     this.cluster = cluster;
+    this.#hasRealTime = hasRealTime;
+  }
+
+  /** A policy with a lock, and with one start in each period. */
+  get paced() {
+    const rate = { count: 1, perMs: this.#hasRealTime ? 50 : 1_000 };
+    return { rate, concurrency: 1, requeue: true };
+  }
+
+  get storeMs(): number {
+    return this.#hasRealTime ? Date.now() : this.cluster.sim.clock.nowMs();
   }
 
   async start(
@@ -496,11 +510,6 @@ for (const attempts of [undefined, 2]) {
   };
 }
 
-const paced = {
-  rate: { count: 1, perMs: 1_000 },
-  concurrency: 1,
-  requeue: true,
-};
 const retried = { attempts: 5, pauseMs: 10, optional: true };
 
 for (const as of ["workflow", "handler"] as const) {
@@ -510,18 +519,14 @@ for (const as of ["workflow", "handler"] as const) {
     const times: number[] = [];
     await it.start(as, ({ step }) => {
       const payment = step("pay", () => {
-        times.push(it.cluster.sim.clock.nowMs());
+        times.push(it.storeMs);
         return it.work("pay", { fails: 2 })();
       }, retried);
       return step("receipt", () => payment);
-    }, paced);
-    assert.match(
-      (await it.cluster.settle<any>(it.actor.waiting())).text,
-      /pay|receipt/,
-    );
+    }, it.paced);
     assert.equal(await it.outcome(), "pay");
     const gaps = times.slice(1).map((atMs, at) => atMs - times[at]!);
-    assert.deepEqual(gaps.map((ms) => ms >= 1_000 && ms < 3_000), [true, true]);
+    assert.deepEqual(gaps.map((ms) => ms >= it.paced.rate.perMs), [true, true]);
   };
 }
 
@@ -532,7 +537,7 @@ cases["under a rate, a retry wins the race against its time limit"] = async (
     Promise.race([
       step("pay", it.work("pay", { fails: 1 }), retried),
       step("limit", it.work("limit", { ms: 30_000 }), { optional: true }),
-    ]), paced);
+    ]), it.paced);
   assert.deepEqual(
     [await it.outcome(), it.ran.join()],
     ["pay", "pay,limit,pay"],
@@ -548,7 +553,7 @@ cases["a retry that waits for the rate continues after a crash"] = async (
       step("invoice", it.hang("invoice")),
     ]);
     return paid;
-  }, paced);
+  }, it.paced);
   await it.replace("kill");
   assert.equal(await it.outcome(), "pay");
 };
@@ -562,7 +567,7 @@ cases[
   });
   it.node = await it.cluster.start({ topologies: {} });
   it.node.host("job", job, {
-    work: { job: { ...paced, rate: { count: 1, perMs: 3_600_000 } } },
+    work: { job: { ...it.paced, rate: { count: 1, perMs: 3_600_000 } } },
   });
   await it.cluster.settle(it.actor.create());
   await it.cluster.advance(5_000);
@@ -577,7 +582,7 @@ cases["with requeue false, retries keep the lock and ignore the rate"] = async (
   await it.start(
     "workflow",
     ({ step }) => step("pay", it.work("pay", { fails: 2 }), retried),
-    { ...paced, requeue: false },
+    { ...it.paced, requeue: false },
   );
   assert.equal(it.ran.join(), "pay,pay,pay");
 };

@@ -19,12 +19,13 @@ for (const [sentence, run] of all) {
 async function runSample(
   t: Deno.TestContext,
   newSource: () => Promise<() => PostgresStore | SqliteStore>,
+  hasRealTime = false,
 ) {
   for (const [sentence, run] of sampleOf(t.name, all, 2)) {
     await t.step(sentence, async () => {
       await using database = new Database(await newSource());
       await using cluster = new Cluster("durable", { database });
-      await run(new Stage(cluster));
+      await run(new Stage(cluster, hasRealTime));
     });
   }
 }
@@ -45,5 +46,5 @@ Deno.test("the cases of reruns pass on PostgreSQL", {
   await runSample(t, async () => {
     const url = await server.newSchema();
     return () => new PostgresStore(url);
-  });
+  }, true);
 });
