@@ -100,6 +100,44 @@ Deno.test("a share grows by what the slots and versions of other nodes leave", (
   assert.equal(shareOf("q", Infinity, [{ limited }] as never), Infinity);
 });
 
+test("replicas that share a limit on a slow store keep to it, with less than a write of the ledger for each job", async (pool) => {
+  let writes = 0, running = 0, peak = 0, left = 150;
+  pool.store = intercepted(pool.store, async (call, method) => {
+    await pool.sleep(2 * pool.world.random.next());
+    const answer = await call();
+    if (method === "writeLedger" && answer) writes++;
+    return answer;
+  });
+  const gate = Promise.withResolvers<void>();
+  const run = fromPromise(async () => {
+    peak = Math.max(peak, ++running);
+    await gate.promise.then(() => pool.sleep(10));
+    running--;
+    left--;
+  });
+  const nodes = [await pool.start(), await pool.start(), await pool.start()];
+  for (const node of nodes) {
+    node.host("job", setup({ actors: { run } }).createMachine(once()), {
+      work: { run: { concurrency: 9 } },
+    });
+  }
+  await pool.sleep(2_000);
+  await Promise.all(
+    Array.from(
+      { length: left },
+      (_, key) => nodes[0].actor("job", `${key}`).create(),
+    ),
+  );
+  await pool.sleep(1_000);
+  const startMs = pool.world.clock.nowMs();
+  writes = 0;
+  gate.resolve();
+  await until(pool, () => left === 0);
+  const tookMs = pool.world.clock.nowMs() - startMs;
+  assert.equal(peak, 9);
+  assert.ok(writes < 120 && tookMs < 450, `${writes} writes in ${tookMs} ms`);
+});
+
 test("a node without any policy runs what a node with 0 leaves", async (pool) => {
   const [server, agent] = [await pool.start(), await pool.start()];
   server.host("job", quick.createMachine(once()), slots(0));

@@ -11,7 +11,12 @@ import { simulation } from "rookery/sim";
 import { fromPromise, setup } from "xstate";
 import { parseRecord } from "../../src/durable/format/record.ts";
 import { scenario } from "../support/sim_scenario.ts";
-import { hidingWriters, mortalStore } from "../support/store_link.ts";
+import {
+  delayBy,
+  hidingWriters,
+  intercepted,
+  mortalStore,
+} from "../support/store_link.ts";
 import type { Untyped } from "./workers_cases.ts";
 
 const TICK_MS = 100, TICKS = 400, PATIENCE_MS = 1_000;
@@ -34,13 +39,15 @@ scenario("work runs where there is room, whatever happens to the nodes", async (
   const running = () =>
     workers.reduce((sum, { runs, isUp }) => sum + (isUp ? runs.size : 0), 0);
   let started = 0;
+  // So that the rounds of several nodes overlap.
+  const slow = intercepted(store, (call) => delayBy(sim.clock, below(5))(call));
 
   async function start(slots: number, version: string) {
     const address = `10.0.0.${++started}`, world = sim.host(address);
     const runs = new Set<AbortSignal>();
     // A lower limit holds for the work that is granted after the change.
     const own = { slots, allowed: slots, isUp: true, isTaking: true };
-    const link = hidingWriters(mortalStore(store, () => own.isUp));
+    const link = hidingWriters(mortalStore(slow, () => own.isUp));
     const durable = { store: link, lease_ms: 2_000 };
     const node: Untyped = await sim.settle(
       startNode({ topologies: {}, durable, drain_ms: 1_000 }, world),
@@ -182,4 +189,4 @@ scenario("work runs where there is room, whatever happens to the nodes", async (
   assert.deepEqual([...finished].sort(), all.sort());
   const left = [...servers, ...workers].filter(({ isTaking }) => isTaking);
   await sim.settle(Promise.all(left.map(({ stop }) => stop())));
-}, { count: 32 });
+}, { count: 32, known: [3853460915] });

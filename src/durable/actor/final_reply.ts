@@ -65,10 +65,10 @@ function answerOf(
     if (!transition) continue;
     const [only, other] = transition.actions;
     const { type = only, params } = Object(typeof only === "object" && only);
-    const action = typeof only === "function"
-      ? only
-      : machine.implementations.actions[type as string];
-    if (transition.target || other || action?.type !== "reply") continue;
+    const action = Object(
+      typeof only === "function" ? only : machine.implementations.actions[type],
+    );
+    if (transition.target || other || action.type !== "reply") continue;
     if (action.isLate) continue;
     const args = { context, event, self, system: Object(self).system };
     const given = typeof params === "function" ? params(args) : params;
