@@ -140,7 +140,7 @@ Deno.test("only limited work has a queue, and a former one is searched for once 
   const { log, dispatcher } = dispatcherOf();
   assert.ok(await dispatcher.dispatch(300) > 300);
   dispatcher.add("m", { send: { concurrency: 1 }, other: { attempts: 2 } });
-  assert.deepEqual(dispatcher.limited, ["m/send"]);
+  assert.deepEqual(dispatcher.about.limited, ["m/send"]);
   for (const _ of [1, 2]) await dispatcher.dispatch(300);
   assert.deepEqual(log, ["search", "m/send", "m/former", "m/send"]);
 });
