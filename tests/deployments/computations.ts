@@ -79,7 +79,11 @@ export const computations: Record<string, [unknown, RegExp | object]> = {
     /lacks event\.size\./,
   ],
   "from two missing fields": [
-    totalOf(({ fee }, { cents }) => cents - fee),
+    totalOf((context, event) => {
+      // Libraries read such fields of any object.
+      const { toJSON: _, valueOf: __, fee } = context;
+      return event.cents - fee;
+    }),
     /lacks context\.fee, event\.cents\./,
   ],
   "in a clone of the context": [
@@ -178,11 +182,14 @@ const inPlace = (change: (context: any, event: any) => unknown) => ({
 
 export const player = (stats: object): any =>
   createMachine({
-    context: () => ({ stats: { ...stats }, purse: { cents: 5 } }),
+    context: () => ({ stats: { ...stats }, purse: { cents: 5, bills: [] } }),
     on: {
       set,
       win: inPlace(({ stats }) => [stats.games++, stats.wins++]),
-      pay: inPlace(({ purse }, { fee }) => purse.cents -= fee),
+      pay: inPlace((
+        { purse },
+        { fee },
+      ) => [purse.bills.push(1), purse.cents -= fee]),
     },
   });
 

@@ -259,7 +259,7 @@ export const stories: Record<string, readonly Deployment[]> = {
       if (actor.kind === "memory") return;
       await isRefused("win", /missing field context\.stats\.wins/)(actor);
       await isRefused("pay", /cents into NaN.* lacks event\.fee/)(actor);
-      await has({ stats: { games: 0 }, purse: { cents: 5 } })(actor);
+      await has({ stats: { games: 0 }, purse: { cents: 5, bills: [] } })(actor);
     }],
   ],
   "so it is far down a long list": [

@@ -1,5 +1,6 @@
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
+import { reply } from "rookery";
 import { assign, createMachine } from "xstate";
 import { saved, SavingNodes } from "../keyed/saved/nodes.ts";
 import { stories } from "./stories.ts";
@@ -104,4 +105,15 @@ Deno.test("host refuses a migrate without a version, and a later major version w
   for (const [n, version] of others.entries()) {
     node.host(`other${n}`, createMachine({ version }));
   }
+});
+
+Deno.test("the search for NaN ends in a cycle", async () => {
+  await using all = new SavingNodes();
+  const link = assign(() => {
+    const ring: any = {};
+    return { ring: Object.assign(ring, { ring }) };
+  });
+  const on = { link: { actions: [link, (reply as any)(() => "linked")] } };
+  const node = await all.saving(createMachine({ on } as any), kinds.memory);
+  assert.equal(await all.ask(node, "ann", { type: "link" }), "linked");
 });
