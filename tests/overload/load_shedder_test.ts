@@ -410,3 +410,22 @@ scenario(
     }
   },
 );
+
+Deno.test("two overflows with a calm between them start no flood", () => {
+  const shedder = moving(400);
+  for (const nowMs of [400, 2_000]) {
+    shedder.took(nowMs, nowMs - 100);
+    shedder.offered(nowMs, 10);
+    shedder.overflowed(20, ask(60_000, nowMs), nowMs);
+  }
+  assert.equal(shedder.isFlooded(2_000), false);
+});
+
+Deno.test("an event without a time has no deadline", () => {
+  assert.equal(deadlineAt(0, undefined), undefined);
+});
+
+Deno.test("the usual turn is that of the latest turns", () => {
+  const turnsMs = [...Array(40).fill(100), ...Array(9).fill(30)];
+  assert.equal(paceOf(turnsMs)[0], 30);
+});
