@@ -152,21 +152,24 @@ Deno.test("a retry on a replica with a slow link gets its turns behind a backlog
   await using shop = endlessShop();
   const policy = { rate: { count: 50, perMs: 1_000 }, requeue: true };
   let latencyMs = 0;
-  const slow = await shop.open(policy, slowStore(shop, () => latencyMs));
+  // At worst, it loses each race for the ledger.
+  const link = intercepted(
+    slowStore(shop, () => latencyMs),
+    (call, method) =>
+      latencyMs > 0 && String(method) === "writeLedger"
+        ? sleep(shop, latencyMs).then(() => false)
+        : call(),
+  );
+  const slow = await shop.open(policy, link);
   await create(shop, slow, ["a fails"]);
   await shop.sim.advanceAsync(100);
   latencyMs = 60;
   const fast = await shop.open(policy);
-  // Starts that are spread evenly leave the ledger alone for the shortest time.
-  for (const key of numbered("a", 50)) {
-    await create(shop, fast, [key]);
-    await shop.sim.advanceAsync(20);
-  }
-  await create(shop, fast, numbered("b", 300));
+  await create(shop, fast, numbered("b", 350));
   shop.ran.length = 0;
   await shop.sim.advanceAsync(4_000);
   assert(await shop.store.countWaiting("ship/ship") > 50);
-  assert(runsOf(shop, "a fails") >= 4, `${runsOf(shop, "a fails")} retries`);
+  assert(runsOf(shop, "a fails") >= 2, `${runsOf(shop, "a fails")} retries`);
   assert(shop.ran.length <= 200 && shop.ran.length > 150, `${shop.ran.length}`);
   shop.kill(slow);
 });
