@@ -383,6 +383,7 @@ test("a finished actor stores nothing for an answer, and runs nothing else", asy
       empty: {},
       moves: { target: "#start", actions: say("moved") },
       late: { actions: reply(() => ran.push("late"), { to: () => undefined }) },
+      buggy: { actions: reply(({ context }) => context.absent.field as never) },
       promised: { actions: say(Promise.resolve(1)) },
       throws: { actions: reply(() => assert.fail("no report") as never) },
     },
@@ -428,6 +429,9 @@ test("a finished actor stores nothing for an answer, and runs nothing else", asy
     /cannot answer promised with a promise/,
   );
   await assert.rejects(ask("throws"), /no report/);
+  assert.equal(reported(pool, /field/), 0);
+  await assert.rejects(ask("buggy"), /field/);
+  assert.ok(reported(pool, /field/) > 0, "A bug in the reply isn't reported");
   assert.deepEqual([ran, (await pool.store.load("job/1"))!.seq], [[], seq]);
 
   await actor.enqueue({ type: "named" });
