@@ -26,8 +26,12 @@ const partsOn: Readonly<Record<"desktop" | "phone", readonly PagePart[]>> = {
 };
 
 for (const device of ["desktop", "phone"] as const) {
-  // A phone shows the same colours as a desktop.
-  for (const theme of device === "phone" ? someOf("phone", themes) : themes) {
+  // A phone shows the same colours as a desktop, so the gate gives each of them one theme.
+  for (
+    const theme of device === "phone"
+      ? someOf("themes", themes.toReversed())
+      : someOf("themes", themes)
+  ) {
     Deno.test({
       name:
         `axe finds no violations in any part of the page, ${theme} on a ${device}`,

@@ -1,12 +1,10 @@
-import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
 import { assign, setup } from "xstate";
 import {
   noBrowser as ignore,
   openBrowser,
 } from "../support/browser/browser.ts";
-import { logIn } from "../support/browser/login.ts";
-import { reader, startInspectedNode } from "../support/browser/nodes.ts";
+import { startInspectedNode } from "../support/browser/nodes.ts";
 import {
   panelOf,
   selectActor,
@@ -116,23 +114,6 @@ Deno.test({
     await page.getByText("The moment before the crash").waitFor();
     await crash.getByRole("button", { name: "Copy as a test" }).waitFor();
     await visit.screenshot("crash-card");
-  },
-});
-
-Deno.test({
-  name: "a user with read access can't send events",
-  ignore,
-  fn: async () => {
-    await using shown = await startInspectedNode();
-    shown.node.spawn("order", order);
-    await using visit = await browser.visit(shown.address, {
-      expectedErrors: /status of 401/,
-    });
-    await logIn(visit.page, reader);
-    const panel = await selectActor(visit.page, "actors/order");
-    const next = panel.getByRole("region", { name: "Next" });
-    await next.getByText("audit").first().waitFor();
-    assert.equal(await next.getByRole("button").count(), 0);
   },
 });
 

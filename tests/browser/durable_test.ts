@@ -14,6 +14,7 @@ import {
 } from "../support/browser/page.ts";
 import { bank, openShop, order } from "../support/orders.ts";
 import { eventually } from "../support/eventually.ts";
+import { someOf } from "../support/sim_scenario.ts";
 
 const browser = openBrowser();
 
@@ -48,76 +49,105 @@ function typeOf(page: Page) {
 }
 
 Deno.test({
-  name: "a stuck actor among hundreds is found and retried in two clicks",
+  name: "the pages of durable actors",
   ignore,
-  fn: async () => {
-    await using shown = await startShop();
-    await using visit = await browser.visit(shown.loginAddress);
-    const { page } = visit;
-    await typeOf(page).getByText("1 stuck").waitFor();
-    await typeOf(page).click();
-    const rows = page.getByRole("table", { name: "Actors" }).getByRole("row");
-    await rows.nth(1).getByText("no bank").waitFor();
-    await visit.screenshot("durable");
-    await page.getByRole("button", { name: "Retry now: order/1234" }).click();
-    await waitForNotification(page, "order/1234 continues");
-    await shown.node.actor("order", "1234")
-      .waitFor((state) => state.matches("paid"), patiently);
-    await rows.getByText("no bank").waitFor({ state: "detached" });
-  },
-});
+}, async (t) => {
+  await using shown = await startShop();
 
-Deno.test({
-  name: "durable actors are listed page by page, and found by state and key",
-  ignore,
-  fn: async () => {
-    await using shown = await startShop();
-    await using visit = await browser.visit(shown.loginAddress);
-    const { page } = visit;
-    await typeOf(page).click();
-    const table = page.getByRole("table", { name: "Actors" });
-    const keys = table.locator(".durable-key");
-    await keys.getByText("1000").waitFor();
-    assert.ok(await keys.count() < 60, "only rows in view are in the page");
-    await eventually(async () => {
-      await table.locator(".long-list").evaluate((
-        list: { scrollTop: number; scrollHeight: number },
-      ) => list.scrollTop = list.scrollHeight);
-      assert.equal(await keys.getByText("1299").count(), 1);
-    });
-    await page.getByRole("button", { name: "paying 1" }).click();
-    await keys.getByText("1234").waitFor();
-    assert.deepEqual(await keys.allTextContents(), ["1234"]);
-    await page.getByRole("button", { name: "All 300" }).click();
-    await page.getByRole("searchbox", { name: "Search by key" }).fill("129");
-    await keys.getByText("1000").waitFor({ state: "detached" });
-    await keys.getByText("1299").waitFor();
-    assert.equal(await keys.count(), 10);
-    await search(page, "order/1287");
-    await page.getByRole("option", { name: /^order\/1287/ }).waitFor();
-    await page.keyboard.press("Enter");
-    await chartOf(page).getByRole("heading", { name: "1287" }).waitFor();
-  },
-});
+  await t.step(
+    "durable actors are listed page by page, and found by state and key",
+    async () => {
+      await using visit = await browser.visit(shown.loginAddress);
+      const { page } = visit;
+      await typeOf(page).click();
+      const table = page.getByRole("table", { name: "Actors" });
+      const keys = table.locator(".durable-key");
+      await keys.getByText("1000").waitFor();
+      assert.ok(await keys.count() < 60, "only rows in view are in the page");
+      await eventually(async () => {
+        await table.locator(".long-list").evaluate((
+          list: { scrollTop: number; scrollHeight: number },
+        ) => list.scrollTop = list.scrollHeight);
+        assert.equal(await keys.getByText("1299").count(), 1);
+      });
+      await page.getByRole("button", { name: "paying 1" }).click();
+      await keys.getByText("1234").waitFor();
+      assert.deepEqual(await keys.allTextContents(), ["1234"]);
+      await page.getByRole("button", { name: "All 300" }).click();
+      await page.getByRole("searchbox", { name: "Search by key" }).fill("129");
+      await keys.getByText("1000").waitFor({ state: "detached" });
+      await keys.getByText("1299").waitFor();
+      assert.equal(await keys.count(), 10);
+      await search(page, "order/1287");
+      await page.getByRole("option", { name: /^order\/1287/ }).waitFor();
+      await page.keyboard.press("Enter");
+      await chartOf(page).getByRole("heading", { name: "1287" }).waitFor();
+    },
+  );
 
-Deno.test({
-  name:
+  await t.step(
     "an event whose payload isn't kept says how to keep it, and can't be copied",
-  ignore,
-  fn: async () => {
-    await using shown = await startShop();
-    const address = `${shown.loginAddress}#durable=order/1000`;
-    await using visit = await browser.visit(address);
-    const events = panelOf(visit.page).getByRole("region", { name: "Events" });
-    await events.getByRole("button", { name: /^look/ }).click();
-    await events.getByText(/^Payload not kept.*historyPayloads: true/)
-      .waitFor();
-    await visit.screenshot("durable-payload");
-    assert.equal(
-      await events.getByRole("button", { name: /^(Copy|Send again)$/ }).count(),
-      0,
-    );
-  },
+    async () => {
+      const address = `${shown.loginAddress}#durable=order/1000`;
+      await using visit = await browser.visit(address);
+      const events = panelOf(visit.page).getByRole("region", {
+        name: "Events",
+      });
+      await events.getByRole("button", { name: /^look/ }).click();
+      await events.getByText(/^Payload not kept.*historyPayloads: true/)
+        .waitFor();
+      await visit.screenshot("durable-payload");
+      assert.equal(
+        await events.getByRole("button", { name: /^(Copy|Send again)$/ })
+          .count(),
+        0,
+      );
+    },
+  );
+
+  await t.step(
+    "durable actors work on a phone, and axe finds no violations",
+    async () => {
+      const wrong: string[] = [];
+      for (
+        const device of someOf("durable devices", ["phone", "desktop"] as const)
+      ) {
+        const theme = device === "phone" ? "dark" : "light";
+        for (const id of ["order", "order/1234"]) {
+          const address = `${shown.loginAddress}#durable=${id}`;
+          await using visit = await browser.visit(address, { device, theme });
+          const { page } = visit;
+          await page.getByText("no bank").first().waitFor();
+          await page.locator(".chart-state").first().waitFor();
+          const name = `durable-${device}-${id.replace("/", "-")}`;
+          wrong.push(
+            ...await violations(page, name),
+          );
+          assert.equal(await overflowPx(page), 0, name);
+          await visit.screenshot(name);
+        }
+      }
+      assert.deepEqual(wrong, []);
+    },
+  );
+
+  await t.step(
+    "a stuck actor among hundreds is found and retried in two clicks",
+    async () => {
+      await using visit = await browser.visit(shown.loginAddress);
+      const { page } = visit;
+      await typeOf(page).getByText("1 stuck").waitFor();
+      await typeOf(page).click();
+      const rows = page.getByRole("table", { name: "Actors" }).getByRole("row");
+      await rows.nth(1).getByText("no bank").waitFor();
+      await visit.screenshot("durable");
+      await page.getByRole("button", { name: "Retry now: order/1234" }).click();
+      await waitForNotification(page, "order/1234 continues");
+      await shown.node.actor("order", "1234")
+        .waitFor((state) => state.matches("paid"), patiently);
+      await rows.getByText("no bank").waitFor({ state: "detached" });
+    },
+  );
 });
 
 Deno.test({
@@ -180,31 +210,5 @@ Deno.test({
     });
     await typeOf(page).getByText("301 actors").waitFor();
     await page.unrouteAll({ behavior: "wait" });
-  },
-});
-
-Deno.test({
-  name: "durable actors work on a phone, and axe finds no violations",
-  ignore,
-  fn: async () => {
-    await using shown = await startShop();
-    const wrong: string[] = [];
-    for (const device of ["phone", "desktop"] as const) {
-      const theme = device === "phone" ? "dark" : "light";
-      for (const id of ["order", "order/1234"]) {
-        const address = `${shown.loginAddress}#durable=${id}`;
-        await using visit = await browser.visit(address, { device, theme });
-        const { page } = visit;
-        await page.getByText("no bank").first().waitFor();
-        await page.locator(".chart-state").first().waitFor();
-        const name = `durable-${device}-${id.replace("/", "-")}`;
-        wrong.push(
-          ...await violations(page, name),
-        );
-        assert.equal(await overflowPx(page), 0, name);
-        await visit.screenshot(name);
-      }
-    }
-    assert.deepEqual(wrong, []);
   },
 });

@@ -14,6 +14,7 @@ import { launchChromium, noBrowser } from "../support/browser/browser.ts";
 import { build, frameworks } from "../support/browser/frameworks.ts";
 import { eventually } from "../support/eventually.ts";
 import { patienceMs } from "../support/node_process.ts";
+import { someOf } from "../support/sim_scenario.ts";
 
 Deno.test.afterAll(() => node.stop());
 
@@ -36,7 +37,7 @@ Deno.test("Vue's ref leaves an optimistic actor as it is", withNode, () => {
   assert.equal(ref(list).value, list);
 });
 
-for (const framework of frameworks) {
+for (const framework of someOf("frameworks", frameworks)) {
   Deno.test({
     name: `the guide's list in ${framework.name}`,
     ignore: noBrowser,

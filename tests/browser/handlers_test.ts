@@ -7,6 +7,7 @@ import {
 } from "../support/browser/browser.ts";
 import { patiently, startInspectedNode } from "../support/browser/nodes.ts";
 import { chartOf, panelOf } from "../support/browser/page.ts";
+import { someOf } from "../support/sim_scenario.ts";
 
 const browser = openBrowser();
 
@@ -23,7 +24,7 @@ Deno.test({
     keyed: "durable=keyed/1",
     durable: "durable=durable/1",
   };
-  for (const [kind, place] of Object.entries(places)) {
+  for (const [kind, place] of someOf("handlers", Object.entries(places))) {
     await test.step(kind, async () => {
       const charged = Promise.withResolvers<boolean>(), { node } = shown;
       const seat = seatWith(() => charged.promise, 3_600_000);

@@ -91,13 +91,15 @@ Deno.test({
 });
 
 Deno.test({
-  name: "the palette finds actors, states and commands",
+  name: "the palette and the shortcuts",
   ignore,
-  fn: async () => {
-    await using program = new Program();
+}, async (t) => {
+  await using program = new Program();
+  await using visit = await browser.visit(program.address);
+  const { page } = visit;
+
+  await t.step("the palette finds actors, states and commands", async () => {
     program.at("rooms/cellar").send({ type: "press" });
-    await using visit = await browser.visit(program.address);
-    const { page } = visit;
     await waitForState(page, "rooms/cellar", "on");
     await search(page, "cellar healthy");
     const options = page.getByRole("option");
@@ -114,35 +116,44 @@ Deno.test({
     await page.getByText("Nothing matches.").waitFor();
     await press(page, "Escape");
     await page.getByRole("dialog").waitFor({ state: "hidden" });
-  },
-});
+  });
 
-Deno.test({
-  name: "single keys are shortcuts, which can be switched off",
-  ignore,
-  fn: async () => {
-    await using program = new Program();
-    await using visit = await browser.visit(program.address);
-    const { page } = visit;
-    await rowOf(page, "lamp").click();
-    const title = chartOf(page).getByRole("heading", { level: 2 });
-    await press(page, "j");
-    await title.filter({ hasText: "radio" }).waitFor();
-    await press(page, "k");
-    await title.filter({ hasText: "lamp" }).waitFor();
-    await press(page, "/");
-    await page.keyboard.type("j");
-    const field = page.getByRole("searchbox", { name: "Filter events" });
-    assert.equal(await field.inputValue(), "j");
-    await press(page, "Escape", "?");
-    const help = page.getByRole("dialog", { name: "Keyboard shortcuts" });
-    await help.waitFor();
-    await visit.screenshot("shortcuts");
-    await help.getByRole("checkbox").uncheck();
-    await press(page, "Escape", "j", "?");
-    await help.waitFor({ state: "hidden" });
-    assert.equal(await title.textContent(), "lamp");
-  },
+  await t.step(
+    "the palette finds an actor that restarted while it was open",
+    async () => {
+      await waitForState(page, "rooms/kitchen", "off");
+      await search(page, "rooms");
+      program.at("rooms/kitchen").send({ type: "hit" });
+      await waitForState(page, "rooms/kitchen", "off, has crashed");
+      await page.keyboard.type(" kitchen");
+      await press(page, "Enter");
+      await chartOf(page).getByRole("heading", { name: /kitchen$/ }).waitFor();
+    },
+  );
+
+  await t.step(
+    "single keys are shortcuts, which can be switched off",
+    async () => {
+      await rowOf(page, "lamp").click();
+      const title = chartOf(page).getByRole("heading", { level: 2 });
+      await press(page, "j");
+      await title.filter({ hasText: "radio" }).waitFor();
+      await press(page, "k");
+      await title.filter({ hasText: "lamp" }).waitFor();
+      await press(page, "/");
+      await page.keyboard.type("j");
+      const field = page.getByRole("searchbox", { name: "Filter events" });
+      assert.equal(await field.inputValue(), "j");
+      await press(page, "Escape", "?");
+      const help = page.getByRole("dialog", { name: "Keyboard shortcuts" });
+      await help.waitFor();
+      await visit.screenshot("shortcuts");
+      await help.getByRole("checkbox").uncheck();
+      await press(page, "Escape", "j", "?");
+      await help.waitFor({ state: "hidden" });
+      assert.equal(await title.textContent(), "lamp");
+    },
+  );
 });
 
 Deno.test({
@@ -210,20 +221,3 @@ function hasFocus(place: Locator): Promise<boolean> {
 function focusedLabel(page: Page): Promise<string> {
   return page.evaluate("document.activeElement.getAttribute('aria-label')");
 }
-
-Deno.test({
-  name: "the palette finds an actor that restarted while it was open",
-  ignore,
-  fn: async () => {
-    await using program = new Program();
-    await using visit = await browser.visit(program.address);
-    const { page } = visit;
-    await waitForState(page, "rooms/cellar", "off");
-    await search(page, "rooms");
-    program.at("rooms/cellar").send({ type: "hit" });
-    await waitForState(page, "rooms/cellar", "off, has crashed");
-    await page.keyboard.type(" cellar");
-    await press(page, "Enter");
-    await chartOf(page).getByRole("heading", { name: /cellar$/ }).waitFor();
-  },
-});

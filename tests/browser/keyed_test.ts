@@ -23,6 +23,7 @@ import {
   sideOf,
   waitForBoxes,
 } from "../support/browser/page.ts";
+import { someOf } from "../support/sim_scenario.ts";
 
 const browser = openBrowser();
 
@@ -279,7 +280,7 @@ Deno.test({
   shown.node.host("letter", note);
   await using visit = await browser.visit(shown.loginAddress);
   const { page } = visit;
-  for (const type of ["draft", "letter"]) {
+  for (const type of someOf("top keys", ["draft", "letter"])) {
     await shown.node.actor(type, "<i>long").ask({
       type: "write",
       text: "x".repeat(50_000),

@@ -5,6 +5,7 @@ import { MemoryStore } from "rookery/durable";
 import { type Actors, serveDesk } from "../serve/desk.ts";
 import { launchChromium, noBrowser } from "../support/browser/browser.ts";
 import { eventually } from "../support/eventually.ts";
+import { someOf } from "../support/sim_scenario.ts";
 
 const html = `<!doctype html><p></p>
 <script type="module">
@@ -28,7 +29,7 @@ Deno.test(
       stderr: "inherit",
     }).output();
     await using browser = await launchChromium();
-    for (const hasSocket of [false, true]) {
+    for (const hasSocket of someOf("log roles", [false, true])) {
       await test.step(hasSocket ? "on a socket" : "over HTTP", async () => {
         await using made = new AsyncDisposableStack();
         const durable = { store: new MemoryStore() };

@@ -11,6 +11,7 @@ import {
 } from "../support/browser/browser.ts";
 import { patiently, startInspectedNode } from "../support/browser/nodes.ts";
 import { chartOf, openPart, panelOf } from "../support/browser/page.ts";
+import { someOf } from "../support/sim_scenario.ts";
 
 const browser = openBrowser();
 
@@ -51,7 +52,7 @@ const stores = {
   durable: {},
 };
 
-for (const [kind, options] of Object.entries(stores)) {
+for (const [kind, options] of someOf("postponed", Object.entries(stores))) {
   Deno.test({
     name: `an actor shows its postponed events, and their steps (${kind})`,
     ignore,
@@ -87,7 +88,7 @@ for (const [kind, options] of Object.entries(stores)) {
       assert.equal(await page.getByText("canWait").count(), 0);
       if (kind === "durable") await page.getByText("Owed replies: 1").waitFor();
       await visit.screenshot(`postponed_${kind}`);
-      if (kind === "named") assert.deepEqual(await violations(page, kind), []);
+      assert.deepEqual(await violations(page, kind), []);
       assert.equal(await overflowPx(page), 0);
 
       if (kind === "durable") {

@@ -153,69 +153,73 @@ Deno.test({
 });
 
 Deno.test({
-  name:
+  name: "files that a viewer opens",
+  ignore,
+}, async (t) => {
+  await using program = new Program();
+  await using visit = await browser.visit(program.address);
+  const { page } = visit;
+
+  await t.step(
     "a file that isn't a recording is refused with a reason, and the page stays live",
-  ignore,
-  fn: async () => {
-    await using program = new Program();
-    await using visit = await browser.visit(program.address);
-    const { page } = visit;
-    for (
-      const text of ["", "{}", "<html>", '{"rookery":"recording","version":99}']
-    ) {
-      await page.getByLabel("Open a recording").setInputFiles({
-        name: "rubbish.json",
-        mimeType: "application/json",
-        buffer: Buffer.from(text),
-      });
-      await waitForNotification(page, /^Cannot open rubbish\.json\. \w.*/);
-    }
-    await waitForConnectionState(page, "live");
-    program.at("lamp").send({ type: "press" });
-    await waitForState(page, "lamp", "on");
-  },
-});
+    async () => {
+      for (
+        const text of [
+          "",
+          "{}",
+          "<html>",
+          '{"rookery":"recording","version":99}',
+        ]
+      ) {
+        await page.getByLabel("Open a recording").setInputFiles({
+          name: "rubbish.json",
+          mimeType: "application/json",
+          buffer: Buffer.from(text),
+        });
+        await waitForNotification(page, /^Cannot open rubbish\.json\. \w.*/);
+      }
+      await waitForConnectionState(page, "live");
+      program.at("lamp").send({ type: "press" });
+      await waitForState(page, "lamp", "on");
+    },
+  );
 
-Deno.test({
-  name:
+  await t.step(
     "the recording of a test shows its crash, and the context after each event",
-  ignore,
-  fn: async () => {
-    const till = createActor(createMachine({
-      id: "till",
-      context: { cents: 0 },
-      on: {
-        add: {
-          actions: assign({ cents: ({ context }) => context.cents + 70 }),
+    async () => {
+      const till = createActor(createMachine({
+        id: "till",
+        context: { cents: 0 },
+        on: {
+          add: {
+            actions: assign({ cents: ({ context }) => context.cents + 70 }),
+          },
+          close: { actions: () => assert.fail("the drawer is stuck") },
         },
-        close: { actions: () => assert.fail("the drawer is stuck") },
-      },
-    })).start();
-    till.subscribe({ error: () => {} });
-    using recorder = record(till);
-    for (const type of ["add", "add", "close"]) till.send({ type });
+      })).start();
+      till.subscribe({ error: () => {} });
+      using recorder = record(till);
+      for (const type of ["add", "add", "close"]) till.send({ type });
 
-    await using program = new Program();
-    await using visit = await browser.visit(program.address);
-    const { page } = visit;
-    await selectActor(page, "lamp");
-    await panelOf(page).getByText("presses").waitFor();
-    await page.getByLabel("Open a recording").setInputFiles({
-      name: "till.rookery.json",
-      mimeType: "application/json",
-      buffer: Buffer.from(recorder.text()),
-    });
-    await waitForConnectionState(page, "file");
-    await page.getByRole("button", { name: /^Crash at/ }).click();
-    await panelOf(page).getByRole("heading", { name: "the drawer is stuck" })
-      .waitFor();
-    await chartShown(page);
-    await visit.screenshot("test-recording");
-    await page.keyboard.press(",");
-    await page.keyboard.press(",");
-    await panelOf(page).getByRole("region", { name: /^Context/ })
-      .filter({ hasText: "70", hasNotText: "140" }).waitFor();
-  },
+      await selectActor(page, "lamp");
+      await panelOf(page).getByText("presses").waitFor();
+      await page.getByLabel("Open a recording").setInputFiles({
+        name: "till.rookery.json",
+        mimeType: "application/json",
+        buffer: Buffer.from(recorder.text()),
+      });
+      await waitForConnectionState(page, "file");
+      await page.getByRole("button", { name: /^Crash at/ }).click();
+      await panelOf(page).getByRole("heading", { name: "the drawer is stuck" })
+        .waitFor();
+      await chartShown(page);
+      await visit.screenshot("test-recording");
+      await page.keyboard.press(",");
+      await page.keyboard.press(",");
+      await panelOf(page).getByRole("region", { name: /^Context/ })
+        .filter({ hasText: "70", hasNotText: "140" }).waitFor();
+    },
+  );
 });
 
 Deno.test({

@@ -20,6 +20,7 @@ import {
   selectActor,
   waitForNotification,
 } from "../support/browser/page.ts";
+import { someOf } from "../support/sim_scenario.ts";
 
 const browser = openBrowser();
 
@@ -89,7 +90,7 @@ async function openForm(page: Page, type: string) {
   return { form, send, preview: form.getByRole("region", { name: "Preview" }) };
 }
 
-for (const kind of ["spawned", "durable"]) {
+for (const kind of someOf("schemas", ["spawned", "durable"])) {
   Deno.test({
     name:
       `the schema of a ${kind} actor provides the form, and refuses invalid events`,

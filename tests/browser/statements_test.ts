@@ -13,6 +13,7 @@ import { overflowPx, violations } from "../support/browser/accessibility.ts";
 import { patiently, startInspectedNode } from "../support/browser/nodes.ts";
 import { panelOf, sideOf } from "../support/browser/page.ts";
 import { eventually } from "../support/eventually.ts";
+import { sampleOf } from "../support/sim_scenario.ts";
 
 const browser = openBrowser();
 
@@ -50,7 +51,9 @@ Deno.test({ name: "the page shows what waits now", ignore }, async (test) => {
   });
   const { page } = visit;
 
-  for (const type of ["named", "keyed", "saved", "stored"]) {
+  for (
+    const type of sampleOf("owed", ["named", "keyed", "saved", "stored"], 2)
+  ) {
     await test.step(`a kept reply is owed until it is called (${type})`, async () => {
       const isNamed = type === "named";
       const actor = isNamed ? node.actor(type) : node.actor(type, "1");

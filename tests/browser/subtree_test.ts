@@ -43,6 +43,7 @@ import {
   worker,
 } from "../support/browser/subtree.ts";
 import { eventually } from "../support/eventually.ts";
+import { someOf } from "../support/sim_scenario.ts";
 
 const browser = openBrowser();
 
@@ -80,11 +81,14 @@ Deno.test({
   };
 
   for (
-    const [strategy, sentence, others] of [
-      ["one_for_one", /only that child restarts/, []],
-      ["rest_for_one", /children that started after it/, ["c"]],
-      ["one_for_all", /all children restart/, ["a", "c"]],
-    ] as const
+    const [strategy, sentence, others] of someOf(
+      "strategies",
+      [
+        ["one_for_one", /only that child restarts/, []],
+        ["rest_for_one", /children that started after it/, ["c"]],
+        ["one_for_all", /all children restart/, ["a", "c"]],
+      ] as const,
+    )
   ) {
     await test.step(`after a crash under ${strategy}`, async () => {
       const top = await show(strategy, team(strategy));

@@ -120,7 +120,7 @@ Deno.test({
 });
 
 Deno.test({
-  name: "a user with read access sees no actions",
+  name: "a user with read access sees no actions, and can't send events",
   ignore,
   fn: async () => {
     await using shown = await startInspectedNode({ allow_chaos: true });
@@ -130,6 +130,9 @@ Deno.test({
     });
     await logIn(visit.page, reader);
     await selectActor(visit.page, "actors/door");
+    const next = panelOf(visit.page).getByRole("region", { name: "Next" });
+    await next.getByText("kick").first().waitFor();
+    assert.equal(await next.getByRole("button").count(), 0);
     for (const name of ["Restart", "Crash", "Debug output"]) {
       assert.equal(
         await chartOf(visit.page).getByRole("button", { name }).count(),

@@ -1,6 +1,6 @@
 /**
- * The socket and batches in Chromium and Firefox, behind nginx as docs/guides/browser.md sets it up. Both browsers run at
- * once, and their waits for silence overlap.
+ * The socket and batches in Chromium and Firefox, behind nginx as docs/guides/browser.md sets it up. The gate runs one browser.
+ * The soak runs both at once, so their waits for silence overlap.
  *
  * @module
  */
@@ -18,6 +18,7 @@ import { eventually } from "../support/eventually.ts";
 import { freePort } from "../support/free_port.ts";
 import { needs, whereIs } from "../support/needs.ts";
 import { TcpLink } from "../support/tcp_link.ts";
+import { someOf } from "../support/sim_scenario.ts";
 
 const [advised] = /location [^}]*}/.exec(
   nginxBlockIn("docs/guides/browser.md"),
@@ -72,7 +73,7 @@ Deno.test({
   const site = await startSite(made);
   const checks = new Map<string, Promise<void>>();
   await Promise.all(
-    Object.entries(browsers).map(async ([name, open]) => {
+    someOf("browsers", Object.entries(browsers)).map(async ([name, open]) => {
       const browser = await open(originOf(site.ports.socket), made);
       await visit(name, browser, site, (what, work) => {
         checks.set(`${name}: ${what}`, work);

@@ -22,6 +22,8 @@ import { loneHost, type RunningProcess } from "../support/netns.ts";
 import { patienceMs } from "../support/node_process.ts";
 import { PostgresServer } from "../support/postgres.ts";
 import { oldBrowser } from "../support/browser/old_browser.ts";
+import { inSoak } from "../support/soak.ts";
+import { inFullRun } from "../support/sim_scenario.ts";
 
 const path = "docs/examples/whiteboard/main.ts";
 const main = fileURLToPath(new URL(path, root));
@@ -277,35 +279,49 @@ Deno.test({
     await page.close();
   });
 
-  await t.step("the edits of two users outlast 45 s offline", async () => {
-    const pages = [
-      await enter(browser, "A", "tunnel"),
-      await enter(browser, "B", "tunnel"),
-    ];
-    // Chromium's offline mode lets open connections live, so the packets are dropped instead.
-    const rule = ["pref", "1", "ipproto", "tcp", "dport", "3000", "blackhole"];
-    await host.run(["ip", "rule", "add", "pref", "2", "lookup", "local"]);
-    await host.run(["ip", "rule", "del", "pref", "0"]);
-    await host.run(["ip", "rule", "add", ...rule]);
-    try {
-      for (const [at, page] of pages.entries()) await add(page, `early ${at}`);
-      await sleep(45_000);
-      for (const [at, page] of pages.entries()) {
-        await page.getByText("Connecting…").waitFor();
-        await add(page, `late ${at}`);
-        assert.deepEqual(await texts(page), [`early ${at}`, `late ${at}`]);
-        assert.equal(await mayLeave(page), false);
+  // In the gate, serve/optimistic_test.ts keeps edits through a long outage, and a step above takes pages offline.
+  await t.step({
+    ...inFullRun("the edits of two users outlast 45 s offline"),
+    async fn() {
+      const pages = [
+        await enter(browser, "A", "tunnel"),
+        await enter(browser, "B", "tunnel"),
+      ];
+      // Chromium's offline mode lets open connections live, so the packets are dropped instead.
+      const rule = [
+        "pref",
+        "1",
+        "ipproto",
+        "tcp",
+        "dport",
+        "3000",
+        "blackhole",
+      ];
+      await host.run(["ip", "rule", "add", "pref", "2", "lookup", "local"]);
+      await host.run(["ip", "rule", "del", "pref", "0"]);
+      await host.run(["ip", "rule", "add", ...rule]);
+      try {
+        for (const [at, page] of pages.entries()) {
+          await add(page, `early ${at}`);
+        }
+        await sleep(45_000);
+        for (const [at, page] of pages.entries()) {
+          await page.getByText("Connecting…").waitFor();
+          await add(page, `late ${at}`);
+          assert.deepEqual(await texts(page), [`early ${at}`, `late ${at}`]);
+          assert.equal(await mayLeave(page), false);
+        }
+      } finally {
+        await host.run(["ip", "rule", "del", ...rule]);
       }
-    } finally {
-      await host.run(["ip", "rule", "del", ...rule]);
-    }
-    pages.push(await enter(browser, "C", "tunnel"));
-    for (const page of pages) {
-      await expectTexts(page, ["early 0", "early 1", "late 0", "late 1"]);
-      await eventually(async () => assert(await mayLeave(page)));
-      assert.equal(await page.getByRole("alert").textContent(), "");
-    }
-    for (const page of pages) await page.close();
+      pages.push(await enter(browser, "C", "tunnel"));
+      for (const page of pages) {
+        await expectTexts(page, ["early 0", "early 1", "late 0", "late 1"]);
+        await eventually(async () => assert(await mayLeave(page)));
+        assert.equal(await page.getByRole("alert").textContent(), "");
+      }
+      for (const page of pages) await page.close();
+    },
   });
 
   await t.step("after a restart, the boards are listed and whole", async () => {
@@ -326,98 +342,105 @@ Deno.test({
   assert.deepEqual(errors, []);
 });
 
-Deno.test({
-  name: "a whiteboard on three nodes survives their replacement, and a kill",
-  ignore: needs("chromium", "ip", "curl", "postgres"),
-}, async (t) => {
-  await using made = new AsyncDisposableStack();
-  fetchForBundle(script);
-  const postgres = made.use(await PostgresServer.start());
-  const DATABASE_URL = await postgres.newSchema(postgres.folder);
-  const host = made.use(await loneHost());
-  const ports = ["3001", "3002", "3003", "3004", "3005", "3006"];
-  const nodes = new Map<string, RunningProcess>();
-  async function start(PORT: string): Promise<void> {
-    nodes.set(
-      PORT,
-      await startExample(host, main, { env: { PORT, DATABASE_URL } }),
-    );
-  }
-  await startBalancer(host, ports);
-  await Promise.all(ports.slice(0, 3).map(start));
-  const browser = made.use(await chromiumOn(host, made));
-  const one = await enter(browser, "User 1", "Plan");
-  const two = await enter(browser, "User 2", "Plan");
-  const portOfBoard = async () =>
-    /\d+/.exec((await one.getByText("Runs on").textContent())!)![0];
-  const written: string[] = [];
+// In the gate, game_test.ts replaces the nodes of a page, and hostile/saved_hosts_test.ts kills one that saves to PostgreSQL.
+Deno.test(
+  inSoak({
+    name: "a whiteboard on three nodes survives their replacement, and a kill",
+    ignore: needs("chromium", "ip", "curl", "postgres"),
+  }),
+  async (t) => {
+    await using made = new AsyncDisposableStack();
+    fetchForBundle(script);
+    const postgres = made.use(await PostgresServer.start());
+    const DATABASE_URL = await postgres.newSchema(postgres.folder);
+    const host = made.use(await loneHost());
+    const ports = ["3001", "3002", "3003", "3004", "3005", "3006"];
+    const nodes = new Map<string, RunningProcess>();
+    async function start(PORT: string): Promise<void> {
+      nodes.set(
+        PORT,
+        await startExample(host, main, { env: { PORT, DATABASE_URL } }),
+      );
+    }
+    await startBalancer(host, ports);
+    await Promise.all(ports.slice(0, 3).map(start));
+    const browser = made.use(await chromiumOn(host, made));
+    const one = await enter(browser, "User 1", "Plan");
+    const two = await enter(browser, "User 2", "Plan");
+    const portOfBoard = async () =>
+      /\d+/.exec((await one.getByText("Runs on").textContent())!)![0];
+    const written: string[] = [];
 
-  await t.step("a rolling restart loses no note and no user", async () => {
-    let isRestarting = true;
-    async function restart(): Promise<void> {
-      for (const at of [0, 1, 2]) {
-        await start(ports[3 + at]!);
-        await stop(nodes.get(ports[at]!)!);
+    await t.step("a rolling restart loses no note and no user", async () => {
+      let isRestarting = true;
+      async function restart(): Promise<void> {
+        for (const at of [0, 1, 2]) {
+          await start(ports[3 + at]!);
+          await stop(nodes.get(ports[at]!)!);
+        }
       }
-    }
-    async function work(page: Page, prefix: string): Promise<void> {
-      for (let count = 0; isRestarting && count < 90; count++) {
-        await add(page, prefix + count);
-        written.push(prefix + count);
-        assert.equal(await page.getByRole("listitem").count(), 2);
-        assert.equal(await page.getByRole("alert").textContent(), "");
-        await sleep(600);
+      async function work(page: Page, prefix: string): Promise<void> {
+        for (let count = 0; isRestarting && count < 90; count++) {
+          await add(page, prefix + count);
+          written.push(prefix + count);
+          assert.equal(await page.getByRole("listitem").count(), 2);
+          assert.equal(await page.getByRole("alert").textContent(), "");
+          await sleep(600);
+        }
       }
-    }
-    await expectPeople(one, ["User 1 (you)", "User 2"]);
-    await Promise.all([
-      restart().finally(() => isRestarting = false),
-      work(one, "a"),
-      work(two, "b"),
-    ]);
-    assert(written.length > 3);
-    for (const page of [one, two]) {
-      await expectTexts(page, written);
-      await page.getByText(/Runs on node-300[456]/).waitFor();
-    }
-  });
-
-  await t.step(
-    "a kill loses about a second, and presence is right",
-    async () => {
-      const three = await enter(browser, "User 3", "Plan");
-      await add(one, "moving");
-      await expectTexts(two, [...written, "moving"]);
-      const note = two.locator(".note").last();
-      const left = async () =>
-        parseInt((await note.getAttribute("style"))!.split("left:")[1]!);
-      const port = await portOfBoard(),
-        seen: { x: number; atMs: number }[] = [];
-      await one.keyboard.press("Shift+Tab");
-      // Longer than the loss that is allowed below.
-      for (let x = await left(); seen.length < 30; await sleep(200)) {
-        x += 20;
-        await one.keyboard.press("ArrowRight");
-        await eventually(async () => assert.equal(await left(), x));
-        seen.push({ x, atMs: performance.now() });
-        if (seen.length === 30) nodes.get(port)!.kill("SIGKILL");
-      }
-      await three.close();
-      await eventually(async () => assert.notEqual(await portOfBoard(), port));
       await expectPeople(one, ["User 1 (you)", "User 2"]);
-      await expectPeople(two, ["User 1", "User 2 (you)"]);
-      await expectTexts(two, [...written, "moving"]);
-      const kept = await left(), last = seen.at(-1)!;
-      const lostMs = last.atMs - (seen.find(({ x }) => x > kept) ?? last).atMs;
-      console.log(`The kill lost ${Math.round(lostMs)} ms of moves`);
-      // A busy machine delays writes. tests/keyed/saved checks the exact limit, in simulated time.
-      assert(lostMs < 4_000);
-      await add(two, "after");
-      await expectTexts(one, [...written, "moving", "after"]);
-    },
-  );
-  assert.deepEqual(errors, []);
-});
+      await Promise.all([
+        restart().finally(() => isRestarting = false),
+        work(one, "a"),
+        work(two, "b"),
+      ]);
+      assert(written.length > 3);
+      for (const page of [one, two]) {
+        await expectTexts(page, written);
+        await page.getByText(/Runs on node-300[456]/).waitFor();
+      }
+    });
+
+    await t.step(
+      "a kill loses about a second, and presence is right",
+      async () => {
+        const three = await enter(browser, "User 3", "Plan");
+        await add(one, "moving");
+        await expectTexts(two, [...written, "moving"]);
+        const note = two.locator(".note").last();
+        const left = async () =>
+          parseInt((await note.getAttribute("style"))!.split("left:")[1]!);
+        const port = await portOfBoard(),
+          seen: { x: number; atMs: number }[] = [];
+        await one.keyboard.press("Shift+Tab");
+        // Longer than the loss that is allowed below.
+        for (let x = await left(); seen.length < 30; await sleep(200)) {
+          x += 20;
+          await one.keyboard.press("ArrowRight");
+          await eventually(async () => assert.equal(await left(), x));
+          seen.push({ x, atMs: performance.now() });
+          if (seen.length === 30) nodes.get(port)!.kill("SIGKILL");
+        }
+        await three.close();
+        await eventually(async () =>
+          assert.notEqual(await portOfBoard(), port)
+        );
+        await expectPeople(one, ["User 1 (you)", "User 2"]);
+        await expectPeople(two, ["User 1", "User 2 (you)"]);
+        await expectTexts(two, [...written, "moving"]);
+        const kept = await left(), last = seen.at(-1)!;
+        const lostMs = last.atMs -
+          (seen.find(({ x }) => x > kept) ?? last).atMs;
+        console.log(`The kill lost ${Math.round(lostMs)} ms of moves`);
+        // A busy machine delays writes. tests/keyed/saved checks the exact limit, in simulated time.
+        assert(lostMs < 4_000);
+        await add(two, "after");
+        await expectTexts(one, [...written, "moving", "after"]);
+      },
+    );
+    assert.deepEqual(errors, []);
+  },
+);
 
 async function enter(browser: Browser, user: string, board: string) {
   const page = await browser.newPage({

@@ -9,9 +9,10 @@ import { fileURLToPath } from "node:url";
 import { textLines } from "../cli/text_lines.ts";
 import { eventually } from "../support/eventually.ts";
 import { freePort } from "../support/free_port.ts";
+import { bundled } from "../support/bundled.ts";
 
 const program = (path: string) => fileURLToPath(new URL(path, import.meta.url));
-const main = program("../../main.ts");
+const main = bundled("main.ts");
 
 Deno.test("a command asks an actor of a node on this host without credentials", async () => {
   await using home = new Home();
@@ -43,7 +44,7 @@ Deno.test("a command asks an actor of a node on this host without credentials", 
 
 Deno.test("the demo's hints need no credentials if it can store a token", async () => {
   await using home = new Home();
-  const demo = home.spawn(["demo"]);
+  const demo = home.spawn(["demo"], undefined, program("../../main.ts"));
   const lines = textLines(demo.stdout);
   try {
     const hints: string[] = [];

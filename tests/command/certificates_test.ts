@@ -11,7 +11,7 @@ import { eventually } from "../support/eventually.ts";
 import { freePort } from "../support/free_port.ts";
 import { needs } from "../support/needs.ts";
 import { RunningProcess } from "../support/netns_process.ts";
-import { patienceMs, program } from "../support/node_process.ts";
+import { bundledProgram, patienceMs } from "../support/node_process.ts";
 
 const ignore = needs("openssl"), address = "127.0.0.1";
 
@@ -83,7 +83,7 @@ Deno.test(
       key = `${old.folder}/key.pem`;
     await using node = new RunningProcess([
       ...["sh", "-c", 'exec "$@" 2>&1', "sh"],
-      ...program.toSpliced(2, 0, "--allow-read"),
+      ...bundledProgram().toSpliced(2, 0, "--allow-read"),
       ...[
         "--no-gossip",
         `--http=${port}`,
@@ -128,7 +128,7 @@ Deno.test(
     configure("before");
     await using node = new RunningProcess([
       ...["sh", "-c", 'exec "$@" 2>&1', "sh"],
-      ...program.toSpliced(2, 0, "--allow-read"),
+      ...bundledProgram().toSpliced(2, 0, "--allow-read"),
       `--config=${folder}/node.json`,
       `--http=${port}`,
       `--tls-cert=${folder}/cert.pem`,

@@ -4,15 +4,15 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { fileURLToPath } from "node:url";
 import { defineOverlay, type Node, startNode } from "../../mod.ts";
 import type { HttpListening } from "../../src/api/http.ts";
 import { textLines } from "../cli/text_lines.ts";
 import { users } from "../http/rest_world.ts";
 import { freePort } from "../support/free_port.ts";
 import { needs } from "../support/needs.ts";
+import { bundled } from "../support/bundled.ts";
 
-const main = fileURLToPath(new URL("../../main.ts", import.meta.url));
+const main = bundled("main.ts");
 
 const root = ["--user", "root:root-password"];
 

@@ -15,40 +15,101 @@ import {
   program,
 } from "../support/node_process.ts";
 import { exitCodeOf } from "../support/pty.ts";
+import { takingTurns } from "../support/soak.ts";
 
 const ignore = needs("ip", "curl");
 
+/** The gate runs the demo in one of these surroundings. */
+const inTurn = takingTurns("demo", 2);
+
 Deno.test({
-  name:
-    "the demo runs three connected nodes with an overlay and actors, until Ctrl+C",
+  name: "a demo",
   ignore,
-}, async () => {
+}, async (t) => {
   await using host = await loneHost();
   const demo = await started(host);
-  assert.match(demo.text, /^ {2}http:\/\/127\.0\.0\.1:8080\/#token=\w+$/m);
-  assert.match(demo.text, /^ {2}iex --name me@127\.0\.0\.1 --cookie \w+$/m);
 
-  await seesTheOthers(host, demo);
-  let actors = await actorsOf(host, demo);
-  const up = actors.filter(({ path, state }) =>
-    path.startsWith("distribution/connections/pool/") && state === "up.ready" &&
-    !isGuest(path)
+  await t.step(
+    "the demo runs three connected nodes with an overlay and actors",
+    async () => {
+      assert.match(demo.text, /^ {2}http:\/\/127\.0\.0\.1:8080\/#token=\w+$/m);
+      assert.match(demo.text, /^ {2}iex --name me@127\.0\.0\.1 --cookie \w+$/m);
+
+      await seesTheOthers(host, demo);
+      let actors = await actorsOf(host, demo);
+      const up = actors.filter(({ path, state }) =>
+        path.startsWith("distribution/connections/pool/") &&
+        state === "up.ready" &&
+        !isGuest(path)
+      );
+      assert.equal(up.length, 2);
+      assert.match(demo.text, /^These nodes find each other with Gossip/);
+      const stateOf = (path: string) =>
+        actors.find((actor) => actor.path === `topologies/gossip/${path}`)
+          ?.state;
+      await eventually(async () => {
+        actors = await actorsOf(host, demo);
+        assert.equal(stateOf("beacon"), "announcing");
+      });
+      assert.equal(stateOf("peers/pool/west@127.0.0.1"), "alive");
+      for (const name of ["counter", "lights", "oven", "station"]) {
+        assert(actors.some(({ path }) => path === `actors/${name}`), name);
+      }
+    },
   );
-  assert.equal(up.length, 2);
-  assert.match(demo.text, /^These nodes find each other with Gossip/);
-  const stateOf = (path: string) =>
-    actors.find((actor) => actor.path === `topologies/gossip/${path}`)?.state;
-  await eventually(async () => {
-    actors = await actorsOf(host, demo);
-    assert.equal(stateOf("beacon"), "announcing");
-  });
-  assert.equal(stateOf("peers/pool/west@127.0.0.1"), "alive");
-  for (const name of ["counter", "lights", "oven", "station"]) {
-    assert(actors.some(({ path }) => path === `actors/${name}`), name);
-  }
 
-  demo.process.kill("SIGINT");
-  assert.equal(await exitCodeOf(demo.process, patienceMs), 0);
+  await t.step(
+    "a multicast socket that is crashed in the inspector is restarted",
+    async () => {
+      const [, token] = /#token=(\w+)/.exec(demo.text)!;
+      const origin = "http://127.0.0.1:8080";
+      const curl = ["curl", "-sS", "--fail-with-body"];
+      const login = await host.run([
+        ...curl,
+        "-i",
+        `${origin}/?token=${token}`,
+      ]);
+      const [, cookie] = /^set-cookie: ([^;]+)/m.exec(login)!;
+      const loggedIn = [...curl, "-b", cookie!, "-H", `Origin: ${origin}`];
+      const stream = host.spawn([
+        ...loggedIn,
+        "-N",
+        `${origin}/inspector/stream`,
+      ]);
+      const frame = await stream.waitFor(/^data: .*"all":/);
+      const rows: ActorRow[] = JSON.parse(frame.slice("data: ".length)).all;
+      const idOf = (path: string) =>
+        path.split("/").reduce(
+          (id, name) =>
+            rows.find((row) => row.parent === id && row.name === name)!.id,
+          rows.find(({ parent }) => parent === undefined)!.id,
+        );
+      await demo.process.waitFor(/ ring \d+: /);
+      const latest = demo.process.lines.join().match(/ring \d+:/g)!.at(-1);
+      const restarted = {
+        "topologies/gossip/socket": "topologies/gossip/socket",
+        "overlays/town/multicast/socket": "overlays/town/multicast",
+      };
+      for (const [path, child] of Object.entries(restarted)) {
+        await host.run([
+          ...loggedIn,
+          ...["--json", JSON.stringify({ action: "crash", id: idOf(path) })],
+          `${origin}/inspector/actions`,
+        ]);
+        await demo.process.waitFor(
+          new RegExp(` ${child} restarted .* on north@`),
+        );
+      }
+      await demo.process.waitFor(
+        new RegExp(` (?!${latest})ring \\d+: .* back$`),
+      );
+    },
+  );
+
+  await t.step("Ctrl+C ends it", async () => {
+    demo.process.kill("SIGINT");
+    assert.equal(await exitCodeOf(demo.process, patienceMs), 0);
+  });
 });
 
 Deno.test({
@@ -75,83 +136,52 @@ Deno.test({
   );
 });
 
-Deno.test({
-  name: "two demos and a node without options don't disturb each other",
-  ignore,
-}, async () => {
-  await using host = await loneHost();
-  const bare = NodeProcess.start(host, ["--no-http"]);
-  await bare.waitFor("node_started");
-  await started(host);
-  const second = await started(host);
-  assert.match(second.text, /^ {2}http:\/\/127\.0\.0\.1:8081\/#token=/m);
-  assert.match(second.text, /^ {2}ERL_EPMD_PORT=4370 iex /m);
-  await seesTheOthers(host, second);
-  const metrics = await host.run([
-    ...["curl", "-sS", "--fail", "http://127.0.0.1:8081/metrics"],
-    ...["-H", `Authorization: Bearer ${second.reader[1]}`],
-  ]);
-  assert.doesNotMatch(metrics, /^rookery_datagrams_refused.*topologies/m);
-  const types = bare.events.map(({ event }) => event);
-  assert.deepEqual(types, ["socket_bound", "node_started"]);
-});
-
-Deno.test({
-  name: "a multicast socket that is crashed in the inspector is restarted",
-  ignore,
-}, async () => {
-  await using host = await loneHost();
-  const demo = await started(host);
-  const [, token] = /#token=(\w+)/.exec(demo.text)!;
-  const origin = "http://127.0.0.1:8080";
-  const curl = ["curl", "-sS", "--fail-with-body"];
-  const login = await host.run([...curl, "-i", `${origin}/?token=${token}`]);
-  const [, cookie] = /^set-cookie: ([^;]+)/m.exec(login)!;
-  const loggedIn = [...curl, "-b", cookie!, "-H", `Origin: ${origin}`];
-  const stream = host.spawn([...loggedIn, "-N", `${origin}/inspector/stream`]);
-  const frame = await stream.waitFor(/^data: .*"all":/);
-  const rows: ActorRow[] = JSON.parse(frame.slice("data: ".length)).all;
-  const idOf = (path: string) =>
-    path.split("/").reduce(
-      (id, name) =>
-        rows.find((row) => row.parent === id && row.name === name)!.id,
-      rows.find(({ parent }) => parent === undefined)!.id,
-    );
-  const [first] = /ring \d+:/.exec(await demo.process.waitFor(/ ring \d+: /))!;
-  const restarted = {
-    "topologies/gossip/socket": "topologies/gossip/socket",
-    "overlays/town/multicast/socket": "overlays/town/multicast",
-  };
-  for (const [path, child] of Object.entries(restarted)) {
-    await host.run([
-      ...loggedIn,
-      ...["--json", JSON.stringify({ action: "crash", id: idOf(path) })],
-      `${origin}/inspector/actions`,
+Deno.test(
+  inTurn({
+    name: "two demos and a node without options don't disturb each other",
+    ignore,
+  }),
+  async () => {
+    await using host = await loneHost();
+    const bare = NodeProcess.start(host, ["--no-http"]);
+    await bare.waitFor("node_started");
+    await started(host);
+    const second = await started(host);
+    assert.match(second.text, /^ {2}http:\/\/127\.0\.0\.1:8081\/#token=/m);
+    assert.match(second.text, /^ {2}ERL_EPMD_PORT=4370 iex /m);
+    await seesTheOthers(host, second);
+    const metrics = await host.run([
+      ...["curl", "-sS", "--fail", "http://127.0.0.1:8081/metrics"],
+      ...["-H", `Authorization: Bearer ${second.reader[1]}`],
     ]);
-    await demo.process.waitFor(new RegExp(` ${child} restarted .* on north@`));
-  }
-  await demo.process.waitFor(new RegExp(` (?!${first})ring \\d+: .* back$`));
-});
+    assert.doesNotMatch(metrics, /^rookery_datagrams_refused.*topologies/m);
+    const types = bare.events.map(({ event }) => event);
+    assert.deepEqual(types, ["socket_bound", "node_started"]);
+  },
+);
 
-Deno.test({
-  name:
-    "an Erlang node calls the demo's counter, through an EPMD that already ran",
-  ignore: needs("ip", "epmd", "erl"),
-}, async () => {
-  await using host = await loneHost();
-  await host.run(["epmd", "-daemon"]);
-  const { text } = await started(host);
-  const [, cookie] = /^ {2}iex .*--cookie (\w+)$/m.exec(text)!;
-  const call = `Answer = gen_server:call({counter, 'north@127.0.0.1'},
+Deno.test(
+  inTurn({
+    name:
+      "an Erlang node calls the demo's counter, through an EPMD that already ran",
+    ignore: needs("ip", "epmd", "erl"),
+  }),
+  async () => {
+    await using host = await loneHost();
+    await host.run(["epmd", "-daemon"]);
+    const { text } = await started(host);
+    const [, cookie] = /^ {2}iex .*--cookie (\w+)$/m.exec(text)!;
+    const call = `Answer = gen_server:call({counter, 'north@127.0.0.1'},
     #{<<"add">> => 2}), io:format("~p~n", [Answer]), halt().`;
-  const output = await host.run([
-    ...["erl", "-name", "me@127.0.0.1", "-setcookie", cookie!],
-    ...["-noshell", "-eval", call],
-  ]);
-  assert.match(output, /^\{ok,\d+\}$/m);
-  const names = await host.run(["epmd", "-names"]);
-  assert.match(names, /^name west at port \d+$/m);
-});
+    const output = await host.run([
+      ...["erl", "-name", "me@127.0.0.1", "-setcookie", cookie!],
+      ...["-noshell", "-eval", call],
+    ]);
+    assert.match(output, /^\{ok,\d+\}$/m);
+    const names = await host.run(["epmd", "-names"]);
+    assert.match(names, /^name west at port \d+$/m);
+  },
+);
 
 Deno.test({
   name: "all nodes receive what a station publishes",

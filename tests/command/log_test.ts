@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { fileURLToPath } from "node:url";
 import { textLines } from "../cli/text_lines.ts";
+import { bundled } from "../support/bundled.ts";
 
-const main = fileURLToPath(new URL("../../main.ts", import.meta.url));
+const main = bundled("main.ts");
 
 /** No host has this address (RFC 5737), so binding fails and the test takes no port. */
 const node = [

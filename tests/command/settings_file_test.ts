@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { bundled } from "../support/bundled.ts";
 import { freePort } from "../support/free_port.ts";
 import { textLines } from "../cli/text_lines.ts";
+import { sampleOf } from "../support/sim_scenario.ts";
 
 const main = bundled("main.ts");
 
@@ -129,7 +130,7 @@ Deno.test("check refuses a short cookie only where a node would", async () => {
     [{}, { tls: false }],
     [{}, { cookie: cookie.padEnd(16, ".") }],
   ] as const;
-  for (const [settings, more, advice] of files) {
+  for (const [settings, more, advice] of sampleOf("short cookies", files, 4)) {
     const distribution = { cookie, ...more };
     const text = JSON.stringify({ ...settings, distribution });
     await withFile(text, async (path) => {

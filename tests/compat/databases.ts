@@ -7,7 +7,7 @@ import { execFileSync } from "node:child_process";
 import { PostgresStore, SqliteStore } from "rookery/durable";
 import { copied } from "../operations/copying.ts";
 import { needs, whereIs } from "../support/needs.ts";
-import { PostgresServer } from "../support/postgres.ts";
+import { PostgresServer, sql } from "../support/postgres.ts";
 import { isFullRun } from "../support/sim_scenario.ts";
 import { released } from "./checkout.ts";
 import { releases } from "./releases.ts";
@@ -89,12 +89,21 @@ function oldestAndLatest(names: readonly string[]): readonly string[] {
   });
 }
 
+let server: Promise<PostgresServer> | undefined;
+
+Deno.test.afterAll(async () => await (await server)?.[Symbol.asyncDispose]());
+
 async function newPlace(
   stack: AsyncDisposableStack,
   isPostgres: boolean,
 ): Promise<string> {
   if (isPostgres) {
-    return await stack.use(await PostgresServer.start()).newSchema();
+    const { port } = await (server ??= PostgresServer.start());
+    // The dumps name this schema.
+    const url =
+      `postgres://test@127.0.0.1:${port}/postgres?options=-csearch_path%3Ds1`;
+    await sql(url, "DROP SCHEMA IF EXISTS s1 CASCADE; CREATE SCHEMA s1");
+    return url;
   }
   const temporary = await Deno.makeTempDir();
   stack.defer(() => Deno.remove(temporary, { recursive: true }));

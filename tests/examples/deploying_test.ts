@@ -9,6 +9,7 @@ import { fileURLToPath } from "node:url";
 import "../../mod.ts";
 import { needs } from "../support/needs.ts";
 import { loneHost } from "../support/netns.ts";
+import { someOf } from "../support/sim_scenario.ts";
 
 const root = fileURLToPath(new URL("../../", import.meta.url));
 const ignore = needs("ip");
@@ -36,11 +37,14 @@ function signalling(signal: string): string {
 }
 
 for (
-  const [program, signal] of [
-    ["counter/host", "SIGINT"],
-    ["chat/chat", "SIGTERM"],
-    ["order/shop", "SIGINT"],
-  ] as const
+  const [program, signal] of someOf(
+    "signals",
+    [
+      ["counter/host", "SIGINT"],
+      ["chat/chat", "SIGTERM"],
+      ["order/shop", "SIGINT"],
+    ] as const,
+  )
 ) {
   Deno.test(`example: ${program} stops in order if ${signal} comes twice`, {
     ignore,

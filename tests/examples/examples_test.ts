@@ -15,6 +15,7 @@ import {
   segment,
   type SpawnOptions,
 } from "../support/netns.ts";
+import { inSoak, takingTurns } from "../support/soak.ts";
 import { killShop } from "./order.ts";
 
 const examples = fileURLToPath(
@@ -37,50 +38,68 @@ function runJobs(host: Host, name: string, cwd: string): RunningProcess {
   return host.spawn([Deno.execPath(), "run", ...permissions, program], { cwd });
 }
 
-Deno.test({
-  name: "example: a second process calls the counter",
-  ignore: needs("ip"),
-}, async () => {
-  await using host = await loneHost();
-  // Without the network that discovery needs.
-  await host.ip("route", "delete", "224.0.0.0/4");
-  const counter = run(host, "counter/host.ts");
-  await counter.waitFor(/The counter runs/);
-  for (const count of ["5", "10"]) {
-    const caller = run(host, "counter/caller.ts");
-    assert.equal((await caller.status).code, 0);
-    assert.deepEqual(caller.lines, [count]);
-  }
-});
+/**
+ * The gate follows one of these examples to its end. The last test starts the chat and the office, and faults/examples_test.ts
+ * simulates the order.
+ */
+const inTurn = takingTurns("examples", 3);
 
-Deno.test({
-  name: "example: people in a chat see each other come, write and go",
-  ignore: needs("ip"),
-}, async () => {
-  await using host = await loneHost();
-  const ada = run(host, "chat/chat.ts", ["ada"], { input: true });
-  await ada.waitFor((line) => line === "Online: ada@127.0.0.1");
-  const bob = run(host, "chat/chat.ts", ["bob"], { input: true });
-  await ada.waitFor((line) => line === "Online: ada@127.0.0.1, bob@127.0.0.1");
-  await bob.waitFor(/^Online: .*ada@127.0.0.1/);
-  await ada.writeLine("hi");
-  await ada.waitFor((line) => line === "ada: hi");
-  await bob.waitFor((line) => line === "ada: hi");
-  bob.kill("SIGKILL");
-  await ada.waitFor((line) => line === "Online: ada@127.0.0.1");
-});
+// In the gate, start_test.ts runs the same programs.
+Deno.test(
+  inSoak({
+    name: "example: a second process calls the counter",
+    ignore: needs("ip"),
+  }),
+  async () => {
+    await using host = await loneHost();
+    // Without the network that discovery needs.
+    await host.ip("route", "delete", "224.0.0.0/4");
+    const counter = run(host, "counter/host.ts");
+    await counter.waitFor(/The counter runs/);
+    for (const count of ["5", "10"]) {
+      const caller = run(host, "counter/caller.ts");
+      assert.equal((await caller.status).code, 0);
+      assert.deepEqual(caller.lines, [count]);
+    }
+  },
+);
 
-Deno.test({
-  name: "example: a printer joins an overlay and gets a job",
-  ignore: needs("ip"),
-}, async () => {
-  await using host = await loneHost();
-  const office = run(host, "printer/office.ts");
-  await office.waitFor(/The overlay runs/);
-  const printer = run(host, "printer/printer.ts");
-  await office.waitFor((line) => line === "A printer is ready: tray 2");
-  await printer.waitFor((line) => line === "Printing invoice.pdf");
-});
+Deno.test(
+  inTurn({
+    name: "example: people in a chat see each other come, write and go",
+    ignore: needs("ip"),
+  }),
+  async () => {
+    await using host = await loneHost();
+    const ada = run(host, "chat/chat.ts", ["ada"], { input: true });
+    await ada.waitFor((line) => line === "Online: ada@127.0.0.1");
+    const bob = run(host, "chat/chat.ts", ["bob"], { input: true });
+    await ada.waitFor((line) =>
+      line === "Online: ada@127.0.0.1, bob@127.0.0.1"
+    );
+    await bob.waitFor(/^Online: .*ada@127.0.0.1/);
+    await ada.writeLine("hi");
+    await ada.waitFor((line) => line === "ada: hi");
+    await bob.waitFor((line) => line === "ada: hi");
+    bob.kill("SIGKILL");
+    await ada.waitFor((line) => line === "Online: ada@127.0.0.1");
+  },
+);
+
+Deno.test(
+  inTurn({
+    name: "example: a printer joins an overlay and gets a job",
+    ignore: needs("ip"),
+  }),
+  async () => {
+    await using host = await loneHost();
+    const office = run(host, "printer/office.ts");
+    await office.waitFor(/The overlay runs/);
+    const printer = run(host, "printer/printer.ts");
+    await office.waitFor((line) => line === "A printer is ready: tray 2");
+    await printer.waitFor((line) => line === "Printing invoice.pdf");
+  },
+);
 
 Deno.test({
   name: "example: jobs go on when one fails, and when a worker is killed",
@@ -106,18 +125,21 @@ Deno.test({
   await Deno.remove(cwd, { recursive: true });
 });
 
-Deno.test({
-  name: "example: an order ships although its process is killed",
-  ignore: needs("ip"),
-}, async () => {
-  await using host = await loneHost();
-  const cwd = await Deno.makeTempDir();
-  const permissions = ["--allow-net", "--allow-read", "--allow-write"];
-  const program = [...permissions, `${examples}order/shop.ts`];
-  const command = [Deno.execPath(), "run", ...program];
-  await killShop((...args) => host.spawn([...command, ...args], { cwd }));
-  await Deno.remove(cwd, { recursive: true });
-});
+Deno.test(
+  inTurn({
+    name: "example: an order ships although its process is killed",
+    ignore: needs("ip"),
+  }),
+  async () => {
+    await using host = await loneHost();
+    const cwd = await Deno.makeTempDir();
+    const permissions = ["--allow-net", "--allow-read", "--allow-write"];
+    const program = [...permissions, `${examples}order/shop.ts`];
+    const command = [Deno.execPath(), "run", ...program];
+    await killShop((...args) => host.spawn([...command, ...args], { cwd }));
+    await Deno.remove(cwd, { recursive: true });
+  },
+);
 
 Deno.test({
   name:

@@ -10,6 +10,7 @@ import { Replicas } from "../durable/replicas.ts";
 import { freePort } from "../support/free_port.ts";
 import { needs } from "../support/needs.ts";
 import { PostgresServer } from "../support/postgres.ts";
+import { inSoak } from "../support/soak.ts";
 
 const server = new URL(
   "../../docs/examples/expenses/server.ts",
@@ -105,11 +106,14 @@ Deno.test("an expense counts as unpaid only if the bank has declined it", async 
   ]);
 });
 
-Deno.test({
-  name:
-    "two replicas pay each expense once and keep the rate, although the bank answers 504 and one is killed",
-  ignore: needs("postgres"),
-  async fn() {
+// In the gate, browser/expenses_test.ts kills one of two real replicas, and faults/examples_test.ts simulates the payments.
+Deno.test(
+  inSoak({
+    name:
+      "two replicas pay each expense once and keep the rate, although the bank answers 504 and one is killed",
+    ignore: needs("postgres"),
+  }),
+  async () => {
     const charged = new Map<string | null, string>(), times: number[] = [];
     const killed = Promise.withResolvers<number>();
     let mayKill = false;
@@ -171,4 +175,4 @@ Deno.test({
       `${times}`,
     );
   },
-});
+);

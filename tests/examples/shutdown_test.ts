@@ -8,6 +8,7 @@ import { fileURLToPath } from "node:url";
 import { filesUnder } from "../architecture/source.ts";
 import { bundle } from "../runtimes/bundle.ts";
 import { needs, whereIs } from "../support/needs.ts";
+import { someOf } from "../support/sim_scenario.ts";
 
 const root = fileURLToPath(new URL("../../", import.meta.url));
 const guide = Deno.readTextFileSync(`${root}docs/guides/operating.md`);
@@ -46,7 +47,7 @@ const program = `
 
 Deno.test({
   name:
-    "the guide's shutdown lets actions and cleanups finish, and ends a busy process, on Deno, Node and Bun",
+    "the guide's shutdown lets actions and cleanups finish, and ends a busy process, on Deno, Node or Bun",
   ignore: needs("node26", "bun"),
 }, async () => {
   await using made = new AsyncDisposableStack();
@@ -59,11 +60,11 @@ Deno.test({
   const bundled = `${bundles.folder}/${folder}/main.js`;
 
   for (
-    const [runtime, ...args] of [
+    const [runtime, ...args] of someOf("shutdown", [
       [Deno.execPath(), "run", "-A", "--no-check", `${folder}/main.ts`],
       [whereIs("node26")!, "--no-warnings", bundled],
       [whereIs("bun")!, "--no-install", bundled],
-    ]
+    ])
   ) {
     for (const BUSY of ["", "1"]) {
       const { code, stdout } = await new Deno.Command(runtime!, {

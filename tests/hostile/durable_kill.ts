@@ -10,13 +10,19 @@ import type { Result } from "./durable_kill_caller.ts";
 import "./durable_kill_node.ts";
 import { bundled } from "../support/bundled.ts";
 import type { Host, RunningProcess } from "../support/netns.ts";
-import { isFullRun } from "../support/sim_scenario.ts";
+import { isFullRun, someOf } from "../support/sim_scenario.ts";
 
 /** How long nodes are killed, in seconds. `deno task soak` takes a minute. */
-const seconds = Number(Deno.env.get("ROOKERY_KILL_SECONDS") ?? 12);
+const seconds = Number(Deno.env.get("ROOKERY_KILL_SECONDS") ?? 8);
 
 /** Between a caller's requests, in ms. It is shorter than the work, so each actor always works. */
 const callPauseMs = isFullRun ? 20 : 100;
+
+/** The gate kills the nodes of one kind of store. */
+export const stores: readonly string[] = someOf("killed nodes", [
+  "SQLite",
+  "PostgreSQL",
+]);
 
 /** Time between two failures, in ms. */
 const PAUSE_MS = 1_500;

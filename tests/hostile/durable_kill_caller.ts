@@ -40,7 +40,8 @@ async function call(): Promise<Result> {
   let last = 0;
   await Promise.all(Array.from({ length: callers }, async (_, caller) => {
     const key = caller % keys;
-    while (performance.now() < endMs) {
+    // An overloaded machine needs longer for enough calls.
+    while (performance.now() < endMs || took.length <= 100) {
       const id = ++last, startedMs = performance.now();
       try {
         const answer = await actors[key]!.ask(

@@ -1,18 +1,22 @@
 import assert from "node:assert/strict";
 import { needs } from "../support/needs.ts";
 import { loneHost, segment } from "../support/netns.ts";
-import { Actors, killNodes } from "./durable_kill.ts";
+import { inSoak } from "../support/soak.ts";
+import { Actors, killNodes, stores } from "./durable_kill.ts";
 
 const ignore = needs("ip");
 
-Deno.test({
-  name: "durable actors in SQLite keep their promises while nodes are killed",
-  ignore,
-}, async () => {
-  await using host = await loneHost();
-  await using actors = new Actors();
-  await killNodes(actors, host);
-});
+Deno.test(
+  inSoak({
+    name: "durable actors in SQLite keep their promises while nodes are killed",
+    ignore,
+  }, stores.includes("SQLite")),
+  async () => {
+    await using host = await loneHost();
+    await using actors = new Actors();
+    await killNodes(actors, host);
+  },
+);
 
 Deno.test({
   name:

@@ -12,8 +12,9 @@ import { eventually } from "../support/eventually.ts";
 import { RunningProcess } from "../support/netns_process.ts";
 import { patienceMs } from "../support/node_process.ts";
 import { inFullRun } from "../support/sim_scenario.ts";
+import { bundled } from "../support/bundled.ts";
 
-const main = fileURLToPath(new URL("../../main.ts", import.meta.url));
+const main = bundled("main.ts");
 
 /** Capacity of a pipe on Linux. */
 const pipeBytes = 65_536;

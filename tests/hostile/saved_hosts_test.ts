@@ -6,6 +6,7 @@ import { eventually } from "../support/eventually.ts";
 import { needs } from "../support/needs.ts";
 import { segment } from "../support/netns.ts";
 import { PostgresServer } from "../support/postgres.ts";
+import { someOf } from "../support/sim_scenario.ts";
 
 const everyMs = 500;
 
@@ -14,6 +15,9 @@ const slackMs = 2_500;
 
 const keys = Array.from({ length: 18 }, (_, key) => `${key}`);
 const command = driverCommand("-A");
+
+/** The gate has the kill, and one of these faults. tests/keyed/saved simulates them all. */
+const faults = someOf("saved hosts", ["pause", "split", "outage"]);
 
 /** Writes notes to all boards, and knows which ones were acknowledged, and when. */
 class Writers {
@@ -155,53 +159,59 @@ Deno.test("three processes that save boards in PostgreSQL", {
       }),
   );
 
-  await t.step(
-    "lose nothing that a node acknowledges after a pause of 15 s",
-    () =>
-      losesLittle(async () => {
-        const atMs = Date.now(), before = writers.nodes;
-        without(paused);
-        // Calls that wait for this node would keep their keys from being written to.
-        await sleep(300);
-        paused.process.kill("SIGSTOP");
-        await sleep(15_000);
-        // On a busy machine, the others take longer.
-        await eventually(() => {
-          const isRevoked = all.flatMap(({ events }) => events).some((
-            it: any,
-          ) => it.type === "lease_revoked" && it.node === paused.node);
-          return Promise.resolve(assert.ok(isRevoked));
-        });
-        // These calls wait in the paused process, and reach its old copies before it hears from anyone.
-        const queued = keys.map((key) => writers.write(paused, key, 30_000));
-        await sleep(300);
-        paused.process.kill("SIGCONT");
-        writers.nodes = before;
-        await paused.waitFor("lease_lost");
+  if (faults.includes("pause")) {
+    await t.step(
+      "lose nothing that a node acknowledges after a pause of 15 s",
+      () =>
+        losesLittle(async () => {
+          const atMs = Date.now(), before = writers.nodes;
+          without(paused);
+          // Calls that wait for this node would keep their keys from being written to.
+          await sleep(300);
+          paused.process.kill("SIGSTOP");
+          await sleep(15_000);
+          // On a busy machine, the others take longer.
+          await eventually(() => {
+            const isRevoked = all.flatMap(({ events }) => events).some((
+              it: any,
+            ) => it.type === "lease_revoked" && it.node === paused.node);
+            return Promise.resolve(assert.ok(isRevoked));
+          });
+          // These calls wait in the paused process, and reach its old copies before it hears from anyone.
+          const queued = keys.map((key) => writers.write(paused, key, 30_000));
+          await sleep(300);
+          paused.process.kill("SIGCONT");
+          writers.nodes = before;
+          await paused.waitFor("lease_lost");
+          await meshed();
+          assert.ok((await Promise.all(queued)).includes(true));
+          return [[atMs - everyMs - slackMs, atMs + 300 + slackMs]];
+        }),
+    );
+  }
+
+  if (faults.includes("split")) {
+    await t.step("lose nothing in a split", async () => {
+      const lost = await writers.during(async () => {
+        await lan.host(2).interfaceDown();
+        await sleep(12_000);
+        await lan.host(2).interfaceUp();
         await meshed();
-        assert.ok((await Promise.all(queued)).includes(true));
-        return [[atMs - everyMs - slackMs, atMs + 300 + slackMs]];
-      }),
-  );
-
-  await t.step("lose nothing in a split", async () => {
-    const lost = await writers.during(async () => {
-      await lan.host(2).interfaceDown();
-      await sleep(12_000);
-      await lan.host(2).interfaceUp();
-      await meshed();
+      });
+      assert.deepEqual(lost, []);
     });
-    assert.deepEqual(lost, []);
-  });
+  }
 
-  await t.step("lose nothing in a restart of the database", async () => {
-    const lost = await writers.during(async () => {
-      await database.stop();
-      await sleep(3_000);
-      await database.resume();
+  if (faults.includes("outage")) {
+    await t.step("lose nothing in a restart of the database", async () => {
+      const lost = await writers.during(async () => {
+        await database.stop();
+        await sleep(3_000);
+        await database.resume();
+      });
+      assert.deepEqual(lost, []);
     });
-    assert.deepEqual(lost, []);
-  });
+  }
 
   await t.step("have everything after all have stopped", async () => {
     const before = await writers.boards();

@@ -6,16 +6,20 @@
 import assert from "node:assert/strict";
 import { needs } from "../support/needs.ts";
 import { segment } from "../support/netns.ts";
-import { NodeProcess, program } from "../support/node_process.ts";
+import { bundledProgram, NodeProcess } from "../support/node_process.ts";
 import { overlayOptions, refusalOf } from "./overlay_lan.ts";
+import { someOf } from "../support/sim_scenario.ts";
 
 const ignore = needs("ip", "curl");
 
 for (
-  const [way, options] of Object.entries({
-    multicast: [],
-    broadcasts: ["--broadcast-only", "--multicast-addr", "10.77.0.255"],
-  })
+  const [way, options] of someOf(
+    "if_addr",
+    Object.entries({
+      multicast: [],
+      broadcasts: ["--broadcast-only", "--multicast-addr", "10.77.0.255"],
+    }),
+  )
 ) {
   Deno.test({
     name:
@@ -51,7 +55,11 @@ Deno.test({
   ignore,
 }, async () => {
   await using lan = await segment(2);
-  const permitted = program.toSpliced(2, 0, "--allow-sys=networkInterfaces");
+  const permitted = bundledProgram().toSpliced(
+    2,
+    0,
+    "--allow-sys=networkInterfaces",
+  );
   const nodes = ["FD77:0::1", "eth0"].map((given, index) =>
     lan.host(index).spawn([
       ...[...permitted, "--superuser", "s:pw"],

@@ -10,7 +10,9 @@ import { PlainNode } from "../support/beam/rookery_node.ts";
 import { needs } from "../support/needs.ts";
 import { type Host, segment } from "../support/netns.ts";
 import { NodeProcess } from "../support/node_process.ts";
+import { inSoak } from "../support/soak.ts";
 import { LibclusterPeer } from "./libcluster_peer.ts";
+import { someOf } from "../support/sim_scenario.ts";
 
 const ignore = needs("ip", "erl", "elixir", "epmd");
 
@@ -52,54 +54,66 @@ Deno.test({
   await beam.until("Node.list()", `[:"rookery@10.77.0.1"]`);
 });
 
-Deno.test({
-  name:
-    "nodes that discover each other at the same time keep one connection, and calls work",
-  ignore,
-}, async () => {
-  await using lan = await segment(2);
-  await using beam = await Beam.start(lan.host(1));
-  await using node = startProgram(lan.host(0), ["--announce"]);
-  await startLibcluster(beam, "");
-  await node.waitFor("node_up", { node: beam.node });
-  await beam.until("Node.list()", `[:"rookery@10.77.0.1"]`);
-  assert.equal(await beam.eval(`Node.ping(:"rookery@10.77.0.1")`), ":pong");
-  assert.equal(await beam.eval("length(Node.list(:connected))"), "1");
-});
-
-Deno.test({
-  name: "--connect connects to a BEAM node and reports it",
-  ignore,
-}, async () => {
-  await using lan = await segment(2);
-  await using beam = await Beam.start(lan.host(1));
-  await using node = startProgram(lan.host(0), [
-    ...["--no-gossip", "--connect", beam.node],
-  ]);
-  await node.waitFor("connect_node_ok", { node: beam.node });
-  await beam.until("Node.list()", `[:"rookery@10.77.0.1"]`);
-});
-
-Deno.test({
-  name: "a configured node is connected again whenever it returns",
-  ignore,
-}, async () => {
-  await using lan = await segment(2);
-  const beamNode = `beam@${lan.host(1).address}`;
-  await using rookery = await PlainNode.start(lan.host(0), {
-    distribution: { connect: [beamNode] },
-  });
-  await rookery.waitFor("connect_node_error", { node: beamNode });
-  for (let round = 0; round < 2; round++) {
+// In the gate, "two nodes that connect to each other at the same time" has this race, without the heartbeats.
+Deno.test(
+  inSoak({
+    name:
+      "nodes that discover each other at the same time keep one connection, and calls work",
+    ignore,
+  }),
+  async () => {
+    await using lan = await segment(2);
     await using beam = await Beam.start(lan.host(1));
-    await rookery.waitFor("node_up", { node: beam.node });
-    await beam.until("Node.list()", `[:"${rookery.node}"]`);
-    await beam.kill();
-    await rookery.waitFor("node_down", { node: beam.node });
-  }
-});
+    await using node = startProgram(lan.host(0), ["--announce"]);
+    await startLibcluster(beam, "");
+    await node.waitFor("node_up", { node: beam.node });
+    await beam.until("Node.list()", `[:"rookery@10.77.0.1"]`);
+    assert.equal(await beam.eval(`Node.ping(:"rookery@10.77.0.1")`), ":pong");
+    assert.equal(await beam.eval("length(Node.list(:connected))"), "1");
+  },
+);
 
-for (const connect_all of [true, false]) {
+// In the gate, dns_test.ts connects to a BEAM node with --connect.
+Deno.test(
+  inSoak({
+    name: "--connect connects to a BEAM node and reports it",
+    ignore,
+  }),
+  async () => {
+    await using lan = await segment(2);
+    await using beam = await Beam.start(lan.host(1));
+    await using node = startProgram(lan.host(0), [
+      ...["--no-gossip", "--connect", beam.node],
+    ]);
+    await node.waitFor("connect_node_ok", { node: beam.node });
+    await beam.until("Node.list()", `[:"rookery@10.77.0.1"]`);
+  },
+);
+
+// In the gate, sim/distribution_formation_test.ts has a configured node that stops and returns.
+Deno.test(
+  inSoak({
+    name: "a configured node is connected again whenever it returns",
+    ignore,
+  }),
+  async () => {
+    await using lan = await segment(2);
+    const beamNode = `beam@${lan.host(1).address}`;
+    await using rookery = await PlainNode.start(lan.host(0), {
+      distribution: { connect: [beamNode] },
+    });
+    await rookery.waitFor("connect_node_error", { node: beamNode });
+    for (let round = 0; round < 2; round++) {
+      await using beam = await Beam.start(lan.host(1));
+      await rookery.waitFor("node_up", { node: beam.node });
+      await beam.until("Node.list()", `[:"${rookery.node}"]`);
+      await beam.kill();
+      await rookery.waitFor("node_down", { node: beam.node });
+    }
+  },
+);
+
+for (const connect_all of someOf("connect_all", [true, false])) {
   Deno.test({
     name:
       `both sides can connect and disconnect repeatedly, and both report it, with connect_all ${connect_all}`,
@@ -190,33 +204,37 @@ Deno.test({
   assertNoCrash(rookery);
 });
 
-Deno.test({
-  name: "a hidden node can be connected, and each side reports it as hidden",
-  ignore,
-}, async () => {
-  await using lan = await segment(3);
-  await using beam = await Beam.start(lan.host(1));
-  await using shy = await Beam.start(lan.host(2), {
-    name: "shy",
-    erl: "-hidden",
-  });
-  await using rookery = await PlainNode.start(lan.host(0), {
-    distribution: { hidden: true },
-  });
-  await using open = await PlainNode.start(lan.host(0), { name: "open" });
-  assert.equal(await beam.eval(`Node.connect(:"${rookery.node}")`), "true");
-  assert.equal(
-    await beam.eval("{Node.list(), Node.list(:hidden)}"),
-    `{[], [:"${rookery.node}"]}`,
-  );
-  assert.equal(await shy.eval(`Node.connect(:"${open.node}")`), "true");
-  assert.deepEqual(
-    await open.waitFor("node_up", { node: shy.node }).then(({ hidden }) =>
-      hidden
-    ),
-    true,
-  );
-});
+// In the gate, sim/distribution_formation_test.ts has a hidden node.
+Deno.test(
+  inSoak({
+    name: "a hidden node can be connected, and each side reports it as hidden",
+    ignore,
+  }),
+  async () => {
+    await using lan = await segment(3);
+    await using beam = await Beam.start(lan.host(1));
+    await using shy = await Beam.start(lan.host(2), {
+      name: "shy",
+      erl: "-hidden",
+    });
+    await using rookery = await PlainNode.start(lan.host(0), {
+      distribution: { hidden: true },
+    });
+    await using open = await PlainNode.start(lan.host(0), { name: "open" });
+    assert.equal(await beam.eval(`Node.connect(:"${rookery.node}")`), "true");
+    assert.equal(
+      await beam.eval("{Node.list(), Node.list(:hidden)}"),
+      `{[], [:"${rookery.node}"]}`,
+    );
+    assert.equal(await shy.eval(`Node.connect(:"${open.node}")`), "true");
+    assert.deepEqual(
+      await open.waitFor("node_up", { node: shy.node }).then(({ hidden }) =>
+        hidden
+      ),
+      true,
+    );
+  },
+);
 
 /** Starts the `rookery` command. */
 function startProgram(host: Host, args: readonly string[]): NodeProcess {

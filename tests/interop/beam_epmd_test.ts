@@ -8,6 +8,7 @@ import { Beam } from "../support/beam/beam.ts";
 import { PlainNode } from "../support/beam/rookery_node.ts";
 import { needs } from "../support/needs.ts";
 import { type Host, type RunningProcess, segment } from "../support/netns.ts";
+import { inSoak } from "../support/soak.ts";
 import { connectedPair } from "./beam_pair.ts";
 
 const ignore = needs("ip", "erl", "elixir", "epmd");
@@ -75,20 +76,25 @@ Deno.test({
   assert.equal(await beam.eval(`Node.ping(:"${rookery.node}")`), ":pong");
 });
 
-Deno.test({
-  name: "two Rookery nodes on one host share the EPMD that one of them serves",
-  ignore,
-}, async () => {
-  await using pair = await connectedPair();
-  const { beam, rookery, lan } = pair;
-  await using second = await PlainNode.start(lan.host(0), { name: "second" });
-  await second.waitFor("epmd_registered");
-  assert.equal(await beam.eval(`Node.connect(:"${second.node}")`), "true");
-  await rookery.kill();
-  await second.waitFor("epmd_serving");
-  await beam.eval(`Node.disconnect(:"${second.node}")`);
-  assert.equal(await beam.eval(`Node.connect(:"${second.node}")`), "true");
-});
+// In the gate, sim/distribution_epmd_test.ts shares an EPMD, and the previous test takes one over.
+Deno.test(
+  inSoak({
+    name:
+      "two Rookery nodes on one host share the EPMD that one of them serves",
+    ignore,
+  }),
+  async () => {
+    await using pair = await connectedPair();
+    const { beam, rookery, lan } = pair;
+    await using second = await PlainNode.start(lan.host(0), { name: "second" });
+    await second.waitFor("epmd_registered");
+    assert.equal(await beam.eval(`Node.connect(:"${second.node}")`), "true");
+    await rookery.kill();
+    await second.waitFor("epmd_serving");
+    await beam.eval(`Node.disconnect(:"${second.node}")`);
+    assert.equal(await beam.eval(`Node.connect(:"${second.node}")`), "true");
+  },
+);
 
 /** Starts a real EPMD and waits until it answers. */
 async function startEpmd(host: Host): Promise<RunningProcess> {

@@ -12,51 +12,50 @@ const ignore = needs("ip", "erl", "elixir");
 const read_token = "read-token-of-at-least-32-characters";
 
 Deno.test({
-  name: "the inspector lists a BEAM node, and reports that it has no inspector",
+  name: "the inspector and a BEAM node",
   ignore,
-}, async () => {
+}, async (t) => {
   await using pair = await connectedPair();
-  const { beam, rookery } = pair;
-  const [about, stream] = await rookery.run(
-    async ({ node }, beamNode, token) => {
-      await node.reconfigureHttp({ port: 18_080, read_token: token });
-      const request = async (path: string) => {
-        const response = await node.http!.fetch(
-          new Request(`http://127.0.0.1:18080/inspector/${path}`, {
-            headers: { authorization: `Bearer ${token}` },
-          }),
-        );
-        return { status: response.status, json: await response.json() };
-      };
-      return [await request("about"), await request(`stream?node=${beamNode}`)];
+  const { beam, rookery, nodeAtom } = pair;
+
+  await t.step(
+    "the inspector lists a BEAM node, and reports that it has no inspector",
+    async () => {
+      const [about, stream] = await rookery.run(
+        async ({ node }, beamNode, token) => {
+          await node.reconfigureHttp({ port: 18_080, read_token: token });
+          const request = async (path: string) => {
+            const response = await node.http!.fetch(
+              new Request(`http://127.0.0.1:18080/inspector/${path}`, {
+                headers: { authorization: `Bearer ${token}` },
+              }),
+            );
+            return { status: response.status, json: await response.json() };
+          };
+          return [
+            await request("about"),
+            await request(`stream?node=${beamNode}`),
+          ];
+        },
+        beam.node,
+        read_token,
+      ) as readonly Answer[];
+      assert.deepEqual(about!.json.nodes, [
+        { name: rookery.node, isSelf: true },
+        { name: beam.node, isSelf: false },
+      ]);
+      assert.equal(stream!.status, 503);
+      assert.match(
+        stream!.json.detail ?? "",
+        new RegExp(`${beam.node} has no inspector`),
+      );
     },
-    beam.node,
-    read_token,
-  ) as readonly Answer[];
-  assert.deepEqual(about!.json.nodes, [
-    { name: rookery.node, isSelf: true },
-    { name: beam.node, isSelf: false },
-  ]);
-  assert.equal(stream!.status, 503);
-  assert.match(
-    stream!.json.detail ?? "",
-    new RegExp(`${beam.node} has no inspector`),
   );
-});
 
-interface Answer {
-  readonly status: number;
-  readonly json: { readonly nodes?: unknown; readonly detail?: string };
-}
-
-Deno.test({
-  name:
+  await t.step(
     "an Elixir process can inspect Rookery's actors, and an invalid request is refused",
-  ignore,
-}, async () => {
-  await using pair = await connectedPair();
-  const { beam, nodeAtom } = pair;
-  const seen = await beam.eval(`
+    async () => {
+      const seen = await beam.eval(`
     ask = fn json -> GenServer.call({:rookery_inspector, ${nodeAtom}}, json) end
     {:ok, viewer} = ask.(~s({"what":"open"}))
     next = fn next, pieces ->
@@ -70,5 +69,12 @@ Deno.test({
     {:gone, _} = ask.(~s({"what":"next","viewer":#{viewer}}))
     {:error, why} = ask.(:state)
     {String.contains?(frame, ~s("name":"processes")), why}`);
-  assert.equal(seen, '{true, "The request is invalid"}');
+      assert.equal(seen, '{true, "The request is invalid"}');
+    },
+  );
 });
+
+interface Answer {
+  readonly status: number;
+  readonly json: { readonly nodes?: unknown; readonly detail?: string };
+}

@@ -2,12 +2,13 @@ import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { needs } from "../support/needs.ts";
 import { assertNoCrash, connectedPair } from "./beam_pair.ts";
+import { someOf } from "../support/sim_scenario.ts";
 
 const script = fileURLToPath(
   new URL("../support/beam/pubsub.exs", import.meta.url),
 );
 
-for (const poolSize of [1, 3]) {
+for (const poolSize of someOf("pool size", [1, 3])) {
   Deno.test({
     name:
       `messages of Phoenix.PubSub arrive in both directions with a pool of ${poolSize}`,

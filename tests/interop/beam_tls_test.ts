@@ -10,6 +10,7 @@ import { certificates } from "../support/beam/tls.ts";
 import { needs } from "../support/needs.ts";
 import { segment } from "../support/netns.ts";
 import { bundledProgram } from "../support/node_process.ts";
+import { inSoak } from "../support/soak.ts";
 import { assertNoCrash, spawnCounter } from "./beam_pair.ts";
 
 const ignore = needs("ip", "erl", "elixir", "openssl");
@@ -43,33 +44,40 @@ Deno.test({
   );
 });
 
-Deno.test({
-  name:
-    "nodes without TLS or with a certificate of another authority are refused",
-  ignore,
-}, async () => {
-  await using lan = await segment(3);
-  const addresses = lan.hosts.map(({ address }) => address);
-  await using made = await certificates(addresses);
-  await using otherCertificates = await certificates(addresses);
-  const { ca, cert, key } = made;
-  await using rookery = await RookeryNode.start(lan.host(0), {
-    distribution: { tls: { ca, cert, key, verify: "peer" } },
-  });
-  await using plain = await Beam.start(lan.host(1), { name: "plain" });
-  await using untrusted = await Beam.start(lan.host(2), {
-    name: "untrusted",
-    erl: otherCertificates.erl,
-  });
-  for (const beam of [plain, untrusted]) {
-    assert.equal(await beam.eval(`Node.connect(:"${rookery.node}")`), "false");
-    await assert.rejects(
-      rookery.run(({ node }, beamNode) => node.connect(beamNode), beam.node),
-      /Cannot connect/,
-    );
-  }
-  assertNoCrash(rookery);
-});
+// In the gate, the next two tests refuse BEAM nodes with another certificate and without TLS.
+Deno.test(
+  inSoak({
+    name:
+      "nodes without TLS or with a certificate of another authority are refused",
+    ignore,
+  }),
+  async () => {
+    await using lan = await segment(3);
+    const addresses = lan.hosts.map(({ address }) => address);
+    await using made = await certificates(addresses);
+    await using otherCertificates = await certificates(addresses);
+    const { ca, cert, key } = made;
+    await using rookery = await RookeryNode.start(lan.host(0), {
+      distribution: { tls: { ca, cert, key, verify: "peer" } },
+    });
+    await using plain = await Beam.start(lan.host(1), { name: "plain" });
+    await using untrusted = await Beam.start(lan.host(2), {
+      name: "untrusted",
+      erl: otherCertificates.erl,
+    });
+    for (const beam of [plain, untrusted]) {
+      assert.equal(
+        await beam.eval(`Node.connect(:"${rookery.node}")`),
+        "false",
+      );
+      await assert.rejects(
+        rookery.run(({ node }, beamNode) => node.connect(beamNode), beam.node),
+        /Cannot connect/,
+      );
+    }
+    assertNoCrash(rookery);
+  },
+);
 
 Deno.test({
   name:

@@ -11,6 +11,7 @@ import { PlainNode } from "../support/beam/rookery_node.ts";
 import { DnsServer } from "../support/dns_server.ts";
 import { needs } from "../support/needs.ts";
 import { loneHost, segment } from "../support/netns.ts";
+import { inSoak } from "../support/soak.ts";
 
 const libcluster = fileURLToPath(
   new URL("../support/beam/libcluster.exs", import.meta.url),
@@ -129,27 +130,31 @@ Deno.test({
   );
 });
 
-Deno.test({
-  name: "libcluster's Gossip and Rookery find each other",
-  ignore: needs("ip", "erl", "elixir"),
-}, async () => {
-  await using lan = await segment(2);
-  const [beamHost, rookeryHost] = lan.hosts;
-  const secret = "between-us";
-  await using beam = await Beam.start(beamHost!);
-  await using rookery = await PlainNode.start(rookeryHost!, {
-    topologies: { shop: { secret } },
-  });
-  await beam.eval(`
+// In the gate, beam_connect_test.ts connects to libcluster's Gossip, and gossip_test.ts has its secret.
+Deno.test(
+  inSoak({
+    name: "libcluster's Gossip and Rookery find each other",
+    ignore: needs("ip", "erl", "elixir"),
+  }),
+  async () => {
+    await using lan = await segment(2);
+    const [beamHost, rookeryHost] = lan.hosts;
+    const secret = "between-us";
+    await using beam = await Beam.start(beamHost!);
+    await using rookery = await PlainNode.start(rookeryHost!, {
+      topologies: { shop: { secret } },
+    });
+    await beam.eval(`
     Code.require_file(${JSON.stringify(libcluster)})
     spawn(fn ->
       topologies = [shop: [strategy: Cluster.Strategy.Gossip, config: [secret: "${secret}"]]]
       {:ok, _} = apply(Cluster.Supervisor, :start_link, [[topologies, []]])
       Process.sleep(:infinity)
     end)`);
-  await rookery.waitFor("node_up", { node: beam.node });
-  await beam.until("Node.list()", `[:"${rookery.node}"]`);
-});
+    await rookery.waitFor("node_up", { node: beam.node });
+    await beam.until("Node.list()", `[:"${rookery.node}"]`);
+  },
+);
 
 Deno.test({
   name: "nodes with short names connect to each other",

@@ -10,6 +10,7 @@ import { DnsServer } from "../support/dns_server.ts";
 import { needs } from "../support/needs.ts";
 import { type Host, segment } from "../support/netns.ts";
 import { NodeProcess } from "../support/node_process.ts";
+import { inSoak } from "../support/soak.ts";
 
 const service = "web.default.svc";
 
@@ -25,38 +26,42 @@ function startNode(host: Host, args: readonly string[] = []): NodeProcess {
 
 const connectOptions = ["--connect", `dns:${service}`];
 
-Deno.test({
-  name:
-    "nodes discover each other through DNS, including a late one, and stay connected while DNS fails",
-  ignore: needs("ip", "dnsmasq"),
-}, async () => {
-  await using lan = await segment(4);
-  const [server, ...hosts] = lan.hosts;
-  const [first, second, third] = hosts.map(({ address }) => address);
-  await using dns = await DnsServer.start(server!, hosts);
-  await dns.set(service, [first!, second!]);
-  await using a = startNode(hosts[0]!, connectOptions);
-  await using b = startNode(hosts[1]!, connectOptions);
-  await Promise.all([
-    a.waitFor("node_up", { node: `web@${second}` }),
-    b.waitFor("node_up", { node: `web@${first}` }),
-  ]);
+// In the gate, sim/distribution_discovery_test.ts has late nodes and failures, and the next test a real server.
+Deno.test(
+  inSoak({
+    name:
+      "nodes discover each other through DNS, including a late one, and stay connected while DNS fails",
+    ignore: needs("ip", "dnsmasq"),
+  }),
+  async () => {
+    await using lan = await segment(4);
+    const [server, ...hosts] = lan.hosts;
+    const [first, second, third] = hosts.map(({ address }) => address);
+    await using dns = await DnsServer.start(server!, hosts);
+    await dns.set(service, [first!, second!]);
+    await using a = startNode(hosts[0]!, connectOptions);
+    await using b = startNode(hosts[1]!, connectOptions);
+    await Promise.all([
+      a.waitFor("node_up", { node: `web@${second}` }),
+      b.waitFor("node_up", { node: `web@${first}` }),
+    ]);
 
-  // Its own address isn't in DNS yet, so only it can find the others.
-  await using c = startNode(hosts[2]!, connectOptions);
-  await Promise.all([
-    a.waitFor("node_up", { node: `web@${third}` }),
-    b.waitFor("node_up", { node: `web@${third}` }),
-  ]);
+    // Its own address isn't in DNS yet, so only it can find the others.
+    await using c = startNode(hosts[2]!, connectOptions);
+    await Promise.all([
+      a.waitFor("node_up", { node: `web@${third}` }),
+      b.waitFor("node_up", { node: `web@${third}` }),
+    ]);
 
-  await dns.stop();
-  const { reason, advice } = await c.waitFor("discovery_refused");
-  assert.equal(reason, "dns_unavailable");
-  assert.match(`${advice}`, /resolv\.conf/);
-  for (const { events } of [a, b, c]) {
-    assert.ok(!events.some(({ event }) => event === "node_down"));
-  }
-});
+    await dns.stop();
+    const { reason, advice } = await c.waitFor("discovery_refused");
+    assert.equal(reason, "dns_unavailable");
+    assert.match(`${advice}`, /resolv\.conf/);
+    for (const { events } of [a, b, c]) {
+      assert.ok(!events.some(({ event }) => event === "node_down"));
+    }
+  },
+);
 
 Deno.test({
   name:

@@ -7,7 +7,7 @@ import assert from "node:assert/strict";
 import { certificates } from "../support/beam/tls.ts";
 import { needs } from "../support/needs.ts";
 import { type Host, loneHost } from "../support/netns.ts";
-import { NodeProcess, program } from "../support/node_process.ts";
+import { bundledProgram, NodeProcess } from "../support/node_process.ts";
 
 const ignore = needs("ip", "curl", "openssl");
 
@@ -46,7 +46,7 @@ Deno.test({
   };
   await write(one, 8_080, "first");
   const reads = `--allow-read=${folder}`;
-  const [deno = "", run = "", ...rest] = program;
+  const [deno = "", run = "", ...rest] = bundledProgram();
   await using node = new NodeProcess(
     host.spawn([deno, run, reads, ...rest, "--json", "--config", path]),
   );

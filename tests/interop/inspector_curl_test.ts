@@ -7,7 +7,7 @@ import { eventually } from "../support/eventually.ts";
 import assert from "node:assert/strict";
 import { needs } from "../support/needs.ts";
 import { type Host, loneHost } from "../support/netns.ts";
-import { program } from "../support/node_process.ts";
+import { bundledProgram } from "../support/node_process.ts";
 
 const ignore = needs("ip", "curl", "sh", "script");
 
@@ -18,7 +18,7 @@ async function startServing(
   args: readonly string[],
 ) {
   const command = [
-    ...program,
+    ...bundledProgram(),
     ...["--no-gossip", "--name", "a@127.0.0.1", "--http", "127.0.0.1:8080"],
     ...["--tls", ...args],
   ].map((word) => `'${word}'`).join(" ");

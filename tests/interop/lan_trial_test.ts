@@ -12,7 +12,7 @@ import { fileURLToPath } from "node:url";
 import { bundle } from "../runtimes/bundle.ts";
 import { bundled } from "../support/bundled.ts";
 import { needs } from "../support/needs.ts";
-import { inFullRun } from "../support/sim_scenario.ts";
+import { inFullRun, someOf } from "../support/sim_scenario.ts";
 import { Lan, type Runtime } from "./lan/lan.ts";
 import { scenes } from "./lan/scenes.ts";
 
@@ -28,16 +28,19 @@ const { common = [], permissions = [] } = Object.groupBy(
 );
 
 Deno.test(
-  "boxes find each other behind a snooping switch, after DHCP and beside a VPN",
+  "boxes find each other behind a snooping switch, after DHCP or beside a VPN",
   { ignore },
   () =>
-    play(deno, [
-      "snooping_switch_two_processes",
-      "boot_before_dhcp_one_image",
-      "new_addresses_subnet_net_only",
-      "vpn_all",
-      "vpn_says_why",
-    ]),
+    play(
+      deno,
+      someOf("scenes", [
+        "snooping_switch_two_processes",
+        "boot_before_dhcp_one_image",
+        "new_addresses_subnet_net_only",
+        "vpn_all",
+        "vpn_says_why",
+      ]),
+    ),
 );
 
 Deno.test(full("all scenes on this runtime"), () => play(deno, common));

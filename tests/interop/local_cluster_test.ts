@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import { needs } from "../support/needs.ts";
 import { loneHost, segment } from "../support/netns.ts";
-import { NodeProcess, program } from "../support/node_process.ts";
+import { bundledProgram, NodeProcess } from "../support/node_process.ts";
 
 const ignore = needs("ip");
 
@@ -22,7 +22,7 @@ Deno.test({
   await host.ip("link", "set", "lo", "multicast", "off");
   await host.ip("route", "del", "224.0.0.0/4", "dev", "lo");
   const [first, second] = [0, 1].map(() =>
-    host.spawn(["sh", "-c", 'exec "$@" 2>&1', "sh", ...program])
+    host.spawn(["sh", "-c", 'exec "$@" 2>&1', "sh", ...bundledProgram()])
   );
   const found =
     /gossip {2}(rookery-\w+@127\.0\.0\.1) is reachable at 127\.0\.0\.1$/;

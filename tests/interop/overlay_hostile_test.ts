@@ -8,6 +8,7 @@ import { fileURLToPath } from "node:url";
 import { needs } from "../support/needs.ts";
 import { type Host, segment } from "../support/netns.ts";
 import type { NodeProcess } from "../support/node_process.ts";
+import { takingTurns } from "../support/soak.ts";
 import {
   assertNoFault,
   key,
@@ -40,68 +41,80 @@ const refusals = [
   "not_local",
 ];
 
-Deno.test({
-  name:
-    "a multicast overlay refuses hostile packets and still serves its members",
-  ignore,
-}, async () => {
-  assert.ok(hostilePackets.length > 50);
-  await using lan = await segment(3);
-  const [host, peerHost, attacker] = [lan.host(0), lan.host(1), lan.host(2)];
-  await using peer = startGossiperlNode(peerHost, { name: "gossiperl", group });
-  await peer.waitFor("ready");
-  const multicast = { ip: group, local_iface_address: host.address };
-  await using node = startNode(host, {
-    lan: { member_name, port, symmetric_key: key, multicast },
-  });
-  await using js = startClient(host, {
-    name: "js",
-    eventTypes: ["greeting"],
-    publishes: "greeting",
-  });
-  await using other = startClient(host, {
-    name: "other",
-    port: 54_322,
-    eventTypes: ["greeting"],
-  });
-  await Promise.all([
-    node.waitFor("member_in", { member: "gossiperl" }),
-    js.waitFor("subscribed"),
-    other.waitFor("subscribed"),
-  ]);
-  await attack(host, "127.0.0.1", port + 1);
-  // These packets can crash a gossiperl node.
-  await peer[Symbol.asyncDispose]();
-  await attack(attacker, host.address, port);
+/** The gate has one kind of overlay. */
+const inTurn = takingTurns("overlay hostile", 2);
 
-  await assertServes(node, js);
-  publish(js);
-  await other.waitFor("received", { type: "greeting" });
-  assert.deepEqual(received(other), ["js 1"]);
-  assertRefused(node);
-  assertNoFault(node, js, other);
-  assert.equal((await node.interrupt()).code, 0);
-});
+Deno.test(
+  inTurn({
+    name:
+      "a multicast overlay refuses hostile packets and still serves its members",
+    ignore,
+  }),
+  async () => {
+    assert.ok(hostilePackets.length > 50);
+    await using lan = await segment(3);
+    const [host, peerHost, attacker] = [lan.host(0), lan.host(1), lan.host(2)];
+    await using peer = startGossiperlNode(peerHost, {
+      name: "gossiperl",
+      group,
+    });
+    await peer.waitFor("ready");
+    const multicast = { ip: group, local_iface_address: host.address };
+    await using node = startNode(host, {
+      lan: { member_name, port, symmetric_key: key, multicast },
+    });
+    await using js = startClient(host, {
+      name: "js",
+      eventTypes: ["greeting"],
+      publishes: "greeting",
+    });
+    await using other = startClient(host, {
+      name: "other",
+      port: 54_322,
+      eventTypes: ["greeting"],
+    });
+    await Promise.all([
+      node.waitFor("member_in", { member: "gossiperl" }),
+      js.waitFor("subscribed"),
+      other.waitFor("subscribed"),
+    ]);
+    await attack(host, "127.0.0.1", port + 1);
+    // These packets can crash a gossiperl node.
+    await peer[Symbol.asyncDispose]();
+    await attack(attacker, host.address, port);
 
-Deno.test({
-  name:
-    "a unicast overlay refuses hostile packets and still serves its members",
-  ignore,
-}, async () => {
-  await using lan = await segment(2);
-  const [host, attacker] = [lan.host(0), lan.host(1)];
-  await using node = startNode(host, {
-    lan: { member_name, port, symmetric_key: key, ip: "0.0.0.0" },
-  });
-  await using js = startClient(host, { name: "js", bridgePort: port });
-  await js.waitFor("ack");
-  await attack(host, "127.0.0.1", port);
-  await attack(attacker, host.address, port);
-  await assertServes(node, js);
-  assertRefused(node);
-  assertNoFault(node, js);
-  assert.equal((await node.interrupt()).code, 0);
-});
+    await assertServes(node, js);
+    publish(js);
+    await other.waitFor("received", { type: "greeting" });
+    assert.deepEqual(received(other), ["js 1"]);
+    assertRefused(node);
+    assertNoFault(node, js, other);
+    assert.equal((await node.interrupt()).code, 0);
+  },
+);
+
+Deno.test(
+  inTurn({
+    name:
+      "a unicast overlay refuses hostile packets and still serves its members",
+    ignore,
+  }),
+  async () => {
+    await using lan = await segment(2);
+    const [host, attacker] = [lan.host(0), lan.host(1)];
+    await using node = startNode(host, {
+      lan: { member_name, port, symmetric_key: key, ip: "0.0.0.0" },
+    });
+    await using js = startClient(host, { name: "js", bridgePort: port });
+    await js.waitFor("ack");
+    await attack(host, "127.0.0.1", port);
+    await attack(attacker, host.address, port);
+    await assertServes(node, js);
+    assertRefused(node);
+    assertNoFault(node, js);
+    assert.equal((await node.interrupt()).code, 0);
+  },
+);
 
 function attack(from: Host, address: string, port: number): Promise<string> {
   const program = [Deno.execPath(), "run", "--allow-net", sender];

@@ -15,7 +15,7 @@ import {
   type Opened,
 } from "../support/gossiperl_reference.ts";
 import type { Host } from "../support/netns.ts";
-import { NodeProcess, program } from "../support/node_process.ts";
+import { bundledProgram, NodeProcess } from "../support/node_process.ts";
 import type { PeerClientSettings } from "../support/overlay_peer_client.ts";
 import type { PeerMembersSettings } from "../support/overlay_peer_members.ts";
 import type { PeerNodeSettings } from "../support/overlay_peer_node.ts";
@@ -57,7 +57,7 @@ export async function refusalOf(
   host: Host,
   overlays: OverlaysOfNode,
 ): Promise<string> {
-  const ended = host.run([...program, ...overlayOptions(overlays)]);
+  const ended = host.run([...bundledProgram(), ...overlayOptions(overlays)]);
   return await ended.then(
     () => assert.fail("nothing was refused"),
     ({ message }: Error) => message,

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { needs } from "../support/needs.ts";
 import { segment } from "../support/netns.ts";
 import { key, port, startNode } from "./overlay_lan.ts";
+import { someOf } from "../support/sim_scenario.ts";
 
 const ignore = needs("ip");
 
@@ -13,7 +14,7 @@ const kinds = {
   }),
 };
 
-for (const [kind, more] of Object.entries(kinds)) {
+for (const [kind, more] of someOf("leaving", Object.entries(kinds))) {
   Deno.test({
     name: `an interrupted node tells the ${kind} overlay that it leaves`,
     ignore,

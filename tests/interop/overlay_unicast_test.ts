@@ -6,7 +6,8 @@
 import assert from "node:assert/strict";
 import { needs } from "../support/needs.ts";
 import { type Host, segment } from "../support/netns.ts";
-import { NodeProcess, program } from "../support/node_process.ts";
+import { bundledProgram, NodeProcess } from "../support/node_process.ts";
+import { takingTurns } from "../support/soak.ts";
 import {
   assertNoFault,
   assertNoticed,
@@ -21,6 +22,9 @@ import {
 } from "./overlay_lan.ts";
 
 const ignore = needs("ip");
+
+/** The gate has one of these further kinds of address. */
+const inTurn = takingTurns("overlay unicast", 3);
 
 Deno.test({
   name:
@@ -68,37 +72,43 @@ Deno.test({
   assertNoFault(a, b, js);
 });
 
-Deno.test({
-  name: "a seed without a route doesn't affect the other seeds",
-  ignore,
-}, async () => {
-  await using lan = await segment(2);
-  const settings = (member_name: string, ip: string) => ({
-    lan: {
-      member_name,
-      port,
-      symmetric_key: key,
-      gossip_round_every: 1,
-      ip,
-      racks: { default: ["172.31.0.9", "10.77.0.1"] },
-    },
-  });
-  await using a = startNode(lan.host(0), settings("a", "10.77.0.1"));
-  await a.waitFor("overlay_socket_refused", { reason: "no_route" });
-  await using b = startNode(lan.host(1), settings("b", "10.77.0.2"));
-  await Promise.all([
-    a.waitFor("member_in", { member: "b" }),
-    b.waitFor("member_in", { member: "a" }),
-  ]);
-  const bound = a.events.filter(({ event }) =>
-    event === "overlay_socket_bound"
-  );
-  assert.equal(bound.length, 1, "the socket stays");
-  assertNoFault(a, b);
-});
+Deno.test(
+  inTurn({
+    name: "a seed without a route doesn't affect the other seeds",
+    ignore,
+  }),
+  async () => {
+    await using lan = await segment(2);
+    const settings = (member_name: string, ip: string) => ({
+      lan: {
+        member_name,
+        port,
+        symmetric_key: key,
+        gossip_round_every: 1,
+        ip,
+        racks: { default: ["172.31.0.9", "10.77.0.1"] },
+      },
+    });
+    await using a = startNode(lan.host(0), settings("a", "10.77.0.1"));
+    await a.waitFor("overlay_socket_refused", { reason: "no_route" });
+    await using b = startNode(lan.host(1), settings("b", "10.77.0.2"));
+    await Promise.all([
+      a.waitFor("member_in", { member: "b" }),
+      b.waitFor("member_in", { member: "a" }),
+    ]);
+    const bound = a.events.filter(({ event }) =>
+      event === "overlay_socket_bound"
+    );
+    assert.equal(bound.length, 1, "the socket stays");
+    assertNoFault(a, b);
+  },
+);
 
 Deno.test(
-  { name: "two unicast nodes discover each other over IPv6", ignore },
+  inTurn({
+    name: "two unicast nodes discover each other over IPv6",
+    ignore,
+  }),
   async () => {
     await using lan = await segment(2);
     const settings = (member_name: string, ip: string) => ({
@@ -125,33 +135,37 @@ Deno.test(
   },
 );
 
-Deno.test({
-  name: "`iface` binds the address of an interface, if Deno permits reading it",
-  ignore,
-}, async () => {
-  await using lan = await segment(2);
-  const settings = (member_name: string, racks: readonly string[]) => ({
-    lan: {
-      member_name,
-      port,
-      symmetric_key: key,
-      iface: "eth0",
-      racks: { default: racks },
-    },
-  });
-  assert.match(
-    await refusalOf(lan.host(0), settings("a", [])),
-    /iface: .*--allow-sys=networkInterfaces/,
-  );
-  const start = (host: Host, overlays: OverlaysOfNode) => {
-    const [deno, run, ...main] = program;
-    const allowed = [deno!, run!, "--allow-sys=networkInterfaces", ...main];
-    const options = ["--json", ...overlayOptions(overlays)];
-    return new NodeProcess(host.spawn([...allowed, ...options]));
-  };
-  await using a = start(lan.host(0), settings("a", []));
-  await a.waitFor("overlay_socket_bound", { address: "10.77.0.1" });
-  await using b = start(lan.host(1), settings("b", ["10.77.0.1"]));
-  await b.waitFor("member_in", { member: "a" });
-  assertNoFault(a, b);
-});
+Deno.test(
+  inTurn({
+    name:
+      "`iface` binds the address of an interface, if Deno permits reading it",
+    ignore,
+  }),
+  async () => {
+    await using lan = await segment(2);
+    const settings = (member_name: string, racks: readonly string[]) => ({
+      lan: {
+        member_name,
+        port,
+        symmetric_key: key,
+        iface: "eth0",
+        racks: { default: racks },
+      },
+    });
+    assert.match(
+      await refusalOf(lan.host(0), settings("a", [])),
+      /iface: .*--allow-sys=networkInterfaces/,
+    );
+    const start = (host: Host, overlays: OverlaysOfNode) => {
+      const [deno, run, ...main] = bundledProgram();
+      const allowed = [deno!, run!, "--allow-sys=networkInterfaces", ...main];
+      const options = ["--json", ...overlayOptions(overlays)];
+      return new NodeProcess(host.spawn([...allowed, ...options]));
+    };
+    await using a = start(lan.host(0), settings("a", []));
+    await a.waitFor("overlay_socket_bound", { address: "10.77.0.1" });
+    await using b = start(lan.host(1), settings("b", ["10.77.0.1"]));
+    await b.waitFor("member_in", { member: "a" });
+    assertNoFault(a, b);
+  },
+);

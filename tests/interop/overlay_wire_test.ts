@@ -68,7 +68,7 @@ const families: readonly Family[] = [
   },
 ];
 
-const chosen = [families[0]!, ...someOf("IPv6 groups", families.slice(1))];
+const chosen = someOf("groups", families);
 
 for (const { family, group, loopback, iface, any, hops } of chosen) {
   Deno.test({

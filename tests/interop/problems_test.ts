@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { needs } from "../support/needs.ts";
 import { loneHost } from "../support/netns.ts";
-import { program } from "../support/node_process.ts";
+import { bundledProgram } from "../support/node_process.ts";
 
 Deno.test(
   "the command logs what only a detector finds, as text or in its JSON log",
@@ -10,7 +10,14 @@ Deno.test(
     await using host = await loneHost();
     const start = (name: string, ...args: string[]) =>
       host.spawn([
-        ...["sh", "-c", 'exec "$@" 2>&1', "sh", ...program, "--no-gossip"],
+        ...[
+          "sh",
+          "-c",
+          'exec "$@" 2>&1',
+          "sh",
+          ...bundledProgram(),
+          "--no-gossip",
+        ],
         ...["--name", `${name}@127.0.0.1`, "--connect", "seed@127.0.0.1"],
         ...["--cookie", "a long random cookie", ...args],
       ]);
@@ -37,7 +44,7 @@ Deno.test("the doctor names the seeds of a silent unicast overlay", {
     racks: { default: ["127.0.0.2"] },
   };
   const doctor = host.spawn([
-    ...program,
+    ...bundledProgram(),
     "doctor",
     "--no-gossip",
     "--seconds=1",

@@ -14,6 +14,7 @@ import {
   permissionPrompt,
   plain,
 } from "../support/pty.ts";
+import { sampleOf } from "../support/sim_scenario.ts";
 
 const ignore = needs("ip", "script");
 
@@ -52,7 +53,7 @@ Deno.test({
     [["overlays", "--user", "@/etc/hostname"], 2, /--allow-read=/],
     [["publish", ...overlayArgs, "chat", "@/etc/hostname"], 2, /--allow-read=/],
   ];
-  for (const [args, wanted, expected] of commands) {
+  for (const [args, wanted, expected] of sampleOf("terminal", commands, 3)) {
     await using terminal = onTerminal(host, args);
     const code = await exitCodeOf(terminal, patienceMs);
     const all = terminal.lines.join("\n");

@@ -14,6 +14,7 @@ import {
   permissionPrompt,
   plain,
 } from "../support/pty.ts";
+import { sampleOf } from "../support/sim_scenario.ts";
 
 const ignore = needs("ip", "script");
 
@@ -96,7 +97,7 @@ Deno.test({
     [["--secret", "@/etc/hostname"], 2, /--allow-read=\/etc\/hostname/],
     [["chekc"], 2, /unknown command "chekc"/],
   ];
-  for (const [args, wanted, expected] of commands) {
+  for (const [args, wanted, expected] of sampleOf("usage", commands, 3)) {
     await using terminal = onTerminal(host, args);
     const code = await exitCodeOf(terminal, patienceMs);
     const shown = plain(terminal.lines.join("\n"));

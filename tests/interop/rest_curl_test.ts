@@ -7,7 +7,7 @@ import assert from "node:assert/strict";
 import { checkAnswer } from "../http/conformance.ts";
 import { needs } from "../support/needs.ts";
 import { type Host, loneHost, segment } from "../support/netns.ts";
-import { NodeProcess, program } from "../support/node_process.ts";
+import { bundledProgram, NodeProcess } from "../support/node_process.ts";
 
 const ignore = needs("ip", "curl", "sh");
 
@@ -32,46 +32,58 @@ const command = `curl -i -k -u $REST_USER:$REST_PASS \\
 }' https://127.0.0.1:8080/overlays/gossiper_overlay_remote`;
 
 Deno.test({
-  name: "the curl command of gossiperl's documentation works over TLS",
+  name: "curl and a node with TLS",
   ignore,
-}, async () => {
+}, async (t) => {
   await using host = await loneHost();
   await using node = await startServing(host, [
     "--http",
     "127.0.0.1:8080",
     "--tls",
   ]);
-  const env = { REST_USER: "rest", REST_PASS: "rest-pass" };
-  const text = await host.run(["sh", "-c", command], { env });
-  assert.match(text, /^HTTP\/1\.1 201 Created/);
-  const { token, operation, overlay } = JSON.parse(
-    text.slice(text.indexOf("{")),
-  );
-  assert.match(text, new RegExp(`^x-session-token: ${token}\r?$`, "im"));
-  assert.match(token, /^[0-9a-f]{64}$/);
-  assert.equal(operation, "add_overlay");
-  assert.equal(overlay, "gossiper_overlay_remote");
-  await node.waitFor("overlay_started", { overlay });
 
-  const again = await host.run(["sh", "-c", command], { env });
-  assert.match(again, /^HTTP\/1\.1 409 Conflict/);
-  assert.doesNotMatch(again, /v3JElaRswYgxOt4b/);
-});
-
-Deno.test(
-  { name: "every route of gossiperl's API responds to curl", ignore },
-  async () => {
-    await using host = await loneHost();
-    await using _node = await startServing(host, [
-      "--http",
-      "127.0.0.1:8080",
-      "--tls",
+  await t.step("curl receives a stream of events live", async () => {
+    const stream = [...base, "-N", "-u", "rest:rest-pass"];
+    await using reader = host.spawn([
+      ...stream,
+      `${url}/v1/events?last_event_id=x`,
     ]);
+    await reader.waitFor(/^event: node_started/);
+    await curl(host, "POST", "/overlays/live", "rest:rest-pass", {
+      port: 6800,
+      symmetric_key: "correct horse battery staple",
+      multicast: { ip: "224.0.0.251" },
+    });
+    await reader.waitFor(/^event: overlay_started/);
+  });
+
+  await t.step(
+    "the curl command of gossiperl's documentation works over TLS",
+    async () => {
+      const env = { REST_USER: "rest", REST_PASS: "rest-pass" };
+      const text = await host.run(["sh", "-c", command], { env });
+      assert.match(text, /^HTTP\/1\.1 201 Created/);
+      const { token, operation, overlay } = JSON.parse(
+        text.slice(text.indexOf("{")),
+      );
+      assert.match(text, new RegExp(`^x-session-token: ${token}\r?$`, "im"));
+      assert.match(token, /^[0-9a-f]{64}$/);
+      assert.equal(operation, "add_overlay");
+      assert.equal(overlay, "gossiper_overlay_remote");
+      await node.waitFor("overlay_started", { overlay });
+
+      const again = await host.run(["sh", "-c", command], { env });
+      assert.match(again, /^HTTP\/1\.1 409 Conflict/);
+      assert.doesNotMatch(again, /v3JElaRswYgxOt4b/);
+    },
+  );
+
+  await t.step("every route of gossiperl's API responds to curl", async () => {
     const rest = "rest:rest-pass";
     const root = "root:root-pass";
     const settings = {
       member_name: "office-member",
-      port: 6666,
+      port: 6700,
       symmetric_key: "correct horse battery staple",
       multicast: { ip: "224.0.0.251" },
     };
@@ -114,32 +126,8 @@ Deno.test(
       const answer = await request(method, path, user, json);
       assert.equal(answer.status, status, `${method} ${path}: ${answer.text}`);
     }
-  },
-);
-
-Deno.test(
-  { name: "curl receives a stream of events live", ignore },
-  async () => {
-    await using host = await loneHost();
-    await using _node = await startServing(host, [
-      "--http",
-      "127.0.0.1:8080",
-      "--tls",
-    ]);
-    const stream = [...base, "-N", "-u", "rest:rest-pass"];
-    await using reader = host.spawn([
-      ...stream,
-      `${url}/v1/events?last_event_id=x`,
-    ]);
-    await reader.waitFor(/^event: node_started/);
-    await curl(host, "POST", "/overlays/office", "rest:rest-pass", {
-      port: 6666,
-      symmetric_key: "correct horse battery staple",
-      multicast: { ip: "224.0.0.251" },
-    });
-    await reader.waitFor(/^event: overlay_started/);
-  },
-);
+  });
+});
 
 Deno.test({
   name: "by default, REST listens on loopback, on the next free port",
@@ -179,7 +167,7 @@ Deno.test({
   const [server, client] = [lan.host(0), lan.host(1)];
   const serve = (...more: string[]) =>
     server.spawn([
-      ...["sh", "-c", 'exec "$@" 2>&1', "sh", ...program],
+      ...["sh", "-c", 'exec "$@" 2>&1', "sh", ...bundledProgram()],
       ...["--no-gossip", "--http", "0.0.0.0:8080", "--tls", ...more],
     ]);
   await using bare = serve();

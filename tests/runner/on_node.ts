@@ -5,7 +5,7 @@
  */
 import { folderOf, type TestFile } from "./tiers.ts";
 
-/** The gate runs a sixth of these on Node, through tests/runtimes/node_test.ts. The whole list may take about 100 CPU seconds. */
+/** The gate runs one of these on Node, through tests/runtimes/node_test.ts. The whole list may take about 100 CPU seconds. */
 export const nodeSample: readonly string[] = [
   "tests/command/load_test.ts",
   "tests/command/start_test.ts",

@@ -13,6 +13,7 @@ import { eventually } from "../support/eventually.ts";
 import { needs, whereIs } from "../support/needs.ts";
 import { type Segment, segment } from "../support/netns.ts";
 import { someOf } from "../support/sim_scenario.ts";
+import { inSoak } from "../support/soak.ts";
 import { bundle } from "./bundle.ts";
 
 const ignore = needs("ip", "openssl", "node26", "bun");
@@ -45,19 +46,23 @@ Deno.test({
   }
 });
 
-Deno.test({
-  name: "Deno, Node and Bun connect over TLS",
-  ignore,
-}, async () => {
-  await using lan = await segment(3);
-  await using made = await certificates(
-    lan.hosts.map(({ address }) => address),
-  );
-  const { ca, cert, key } = made;
-  const names = ["bun", "node26", "deno"];
-  await using cluster = await Cluster.start(lan, names, { ca, cert, key });
-  await cluster.isComplete();
-});
+// In the gate, cookie_test.ts encrypts the connections between all runtimes, and tls_test.ts has their certificates.
+Deno.test(
+  inSoak({
+    name: "Deno, Node and Bun connect over TLS",
+    ignore,
+  }),
+  async () => {
+    await using lan = await segment(3);
+    await using made = await certificates(
+      lan.hosts.map(({ address }) => address),
+    );
+    const { ca, cert, key } = made;
+    const names = ["bun", "node26", "deno"];
+    await using cluster = await Cluster.start(lan, names, { ca, cert, key });
+    await cluster.isComplete();
+  },
+);
 
 type Tls = NonNullable<RookeryNodeOptions["distribution"]>["tls"];
 

@@ -12,6 +12,7 @@ import { freePort } from "../support/free_port.ts";
 import { needs, whereIs } from "../support/needs.ts";
 import { RunningProcess } from "../support/netns_process.ts";
 import { bundle } from "./bundle.ts";
+import { someOf } from "../support/sim_scenario.ts";
 
 const runtimes = ["deno", "node26", "bun"] as const;
 
@@ -47,7 +48,7 @@ Deno.test({
   await t.step(
     "another cookie is refused, and both sides say why",
     async () => {
-      for (const [at, runtime] of runtimes.entries()) {
+      for (const [at, runtime] of someOf("strangers", runtimes).entries()) {
         await using stranger = await start(
           runtime,
           `x${runtime}`,

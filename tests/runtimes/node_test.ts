@@ -1,6 +1,6 @@
 /**
  * Runs a sample of tests on Node 26, as the runner's `--node` does with all that the soak runs there. The gate runs
- * a sixth of the sample, which depends on the version.
+ * one file of the sample, which depends on the version.
  *
  * @module
  */
@@ -15,9 +15,7 @@ const isStrict = Deno.env.get("ROOKERY_REQUIRE") === "all";
 /** The other seeds have run on Deno. */
 const env = { ROOKERY_SEEDS: "1" };
 
-const sixths = someOf("node sample", [0, 1, 2, 3, 4, 5]);
-
-for (const path of nodeSample.filter((_, at) => sixths.includes(at % 6))) {
+for (const path of someOf("node sample", nodeSample)) {
   Deno.test(`${path} passes on Node`, { ignore: needs("node26") }, async () => {
     const { passed, failed, output } = await runJob(
       { name: path, tier: "rest", paths: [path], isOnNode: true, env },

@@ -11,6 +11,7 @@ import { eventually } from "../support/eventually.ts";
 import { freePort } from "../support/free_port.ts";
 import { needs, whereIs } from "../support/needs.ts";
 import { bundle } from "./bundle.ts";
+import { sampleOf } from "../support/sim_scenario.ts";
 
 const root = fileURLToPath(new URL("../../", import.meta.url));
 const guide = Deno.readTextFileSync(`${root}docs/guides/browser.md`);
@@ -118,7 +119,7 @@ Deno.test({
   const folder = `dist/sockets-${crypto.randomUUID()}`;
   await Deno.mkdir(root + folder, { recursive: true });
   made.defer(() => Deno.remove(root + folder, { recursive: true }));
-  const programs = Object.entries(servers).map(
+  const programs = sampleOf("servers", Object.entries(servers), 3).map(
     ([name, [runtime, code]], at) => {
       Deno.writeTextFileSync(
         `${root}${folder}/${at}.ts`,

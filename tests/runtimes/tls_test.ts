@@ -25,7 +25,7 @@ const clients: readonly Dial["client"][] = [
   "kubernetes",
 ];
 
-/** To save time, these get only the chains that `forVariants` matches, except in a full run. */
+/** Except in a full run, these get only the chains that `forVariants` matches, and the other chains go to one of `clients`. */
 const variants: readonly Dial["client"][] = [
   "postgres with any name",
   "kubernetes without ca",
@@ -46,7 +46,11 @@ Deno.test({
     const caFile = `${bundles.folder}/${at}.pem`;
     await Deno.writeTextFile(caFile, row.ca);
     const isForAll = isFullRun || forVariants.test(row.name);
-    for (const client of isForAll ? [...clients, ...variants] : clients) {
+    for (
+      const client of isForAll
+        ? [...clients, ...variants]
+        : someOf(row.name, clients)
+    ) {
       const name = `${client}: ${row.name}`;
       const port = await listen(
         servers,
