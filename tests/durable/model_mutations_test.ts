@@ -1,6 +1,6 @@
 /**
  * Breaks one rule after the other, to check that the models notice. That takes a minute and says nothing about the product,
- * so it runs only with all seeds (`soak` and `release`), and after a change of the models.
+ * so it runs only with all seeds (`soak`), and after a change of the models.
  *
  * @module
  */
@@ -16,7 +16,7 @@ import { applicationViolationsOf } from "./model_application.ts";
 import type { Mutation, Weather } from "./model_cluster.ts";
 
 /** The digest of the models with which these tests last passed. */
-const CHECKED = "e5c4b5c2c9c2534a";
+const CHECKED = "362b8ac28ddd19a2";
 
 const digest = [
   "model.ts",
