@@ -9,11 +9,19 @@
 import type { AnyStateMachine } from "xstate";
 import { isPlainObject } from "../wire/etf/term.ts";
 import { copyOf, literalOf } from "./literal_context.ts";
+import { newStandIn } from "./stand_in.ts";
+import { Attached } from "../xstate/attached.ts";
 import { childrenIn, type StoredSnapshot } from "./stored_machine.ts";
 import { isMachine, logicOf } from "../xstate/machine_nodes.ts";
 
 /** The fields that each machine of an actor has or once had, by the machine's number. */
 export type KnownFields = ReadonlyMap<number | undefined, readonly string[]>;
+
+/** Marks the machines whose context may come from another version. */
+export const restoredMachines: Attached<true> = new Attached();
+
+/** The first contexts of each machine for made-up inputs. Only the names of their fields count. */
+const samples = new WeakMap<AnyStateMachine, readonly unknown[]>();
 
 /** Call it before `migrate`, which may change the snapshot in place. */
 export function knownFields(root: StoredSnapshot): KnownFields {
@@ -62,4 +70,38 @@ export function withNewFields(
     return [key, { ...child, snapshot: filled }];
   });
   return { ...next, children: Object.fromEntries(children) };
+}
+
+/** The paths of the fields that `context` lacks, although new actors have them. It calls a `context` function. */
+export function lackingPaths(
+  machine: AnyStateMachine,
+  context: unknown,
+): readonly string[] {
+  if (!samples.has(machine)) samples.set(machine, samplesOf(machine));
+  const [first = [], second = first] = samples.get(machine)!
+    .map((sample) => pathsLacking(sample, context, "context"));
+  return first.filter((path) => second.includes(path));
+}
+
+/** An input with falsy fields and one with truthy ones, so that a field which only some inputs bring doesn't count. */
+function samplesOf(machine: AnyStateMachine): readonly unknown[] {
+  const context = literalOf(machine) ?? machine.config.context;
+  if (typeof context !== "function") return [context];
+  // With 0, a loop from one field to another by a third would never end.
+  return [new Proxy({}, { get: () => NaN }), newStandIn()].flatMap((input) => {
+    try {
+      return [context({ input, self: newStandIn(), spawn: newStandIn() })];
+    } catch {
+      // It needs a real input, so it gives no sample.
+      return [];
+    }
+  });
+}
+
+function pathsLacking(sample: unknown, own: unknown, path: string): string[] {
+  if (!isPlainObject(sample) || !isPlainObject(own)) return [];
+  return Object.entries(sample).flatMap(([key, value]) => {
+    if (key in own) return pathsLacking(value, own[key], `${path}.${key}`);
+    return value === undefined ? [] : [`${path}.${key}`];
+  });
 }

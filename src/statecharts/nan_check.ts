@@ -14,6 +14,7 @@ import type { Action, AnyEvent, Ref } from "../xstate/private_types.ts";
 import { noteRefusal } from "../xstate/reply_hooks.ts";
 import { stepping } from "../xstate/stray_promises.ts";
 import { ContextNotes, NOTED_MAX } from "./context_notes.ts";
+import { lackingPaths, restoredMachines } from "./missing_fields.ts";
 import {
   findNaN,
   findSentNaN,
@@ -114,10 +115,16 @@ function errorOf(
   const pairs = [{ was: former(context) ?? context, is }];
   if (notes) { for (const pair of notes.pairs.values()) pairs.push(pair); }
   const found = findNaN(pairs) ?? sent;
-  return found && missingFieldError({
+  if (!found) return undefined;
+  const { machine } = before as unknown as AnyMachineSnapshot;
+  const lacking = restoredMachines.has(self)
+    ? lackingPaths(machine, former(context) ?? context)
+    : [];
+  return missingFieldError({
     context,
     event,
     former,
+    lacking,
     take: (context, event, run) =>
       rehearse(self, { ...before, context }, event as AnyEvent, run),
   }, found);

@@ -23,6 +23,8 @@ export interface Repeatable {
   readonly event: object;
   /** Returns the fields that an object had before the step, if that may have changed it in place. */
   former?(part: object): object | undefined;
+  /** The fields that new actors have, and this one lacks. The step may read them from a copy of its own, which notes nothing. */
+  readonly lacking?: readonly string[];
   /** Returns the next context. It adds the events and inputs that it passes on to `run.sent`. */
   take(context: unknown, event: object, run: WatchedRun): unknown;
 }
@@ -40,13 +42,15 @@ export function missingCauses(
 ): readonly string[] {
   const first = new WatchedRun(step);
   const read = first.makesNaN() ? first.missing : [];
-  const suspects = [...new Set([...written, ...read])];
+  const seen = [...written, ...read];
+  const suspects = [...new Set([...seen, ...step.lacking ?? []])];
   if (suspects.length === 0) return [];
   const staysWith = (supplied: readonly string[]): boolean =>
     new WatchedRun(step, supplied).makesNaN();
-  if (staysWith(suspects) && !new WatchedRun(step, [], true).makesNaN()) {
-    return [];
-  }
+  if (
+    staysWith(suspects) &&
+    (seen.length === 0 || !new WatchedRun(step, [], true).makesNaN())
+  ) return [];
   const named = suspects.slice(0, SUSPECTS_MAX);
   const cause = named.find((path) => !staysWith([path]));
   return cause === undefined ? named : [cause];
@@ -57,7 +61,7 @@ export class WatchedRun {
   readonly missing = new Set<string>();
   readonly sent: unknown[] = [];
   readonly #step: Repeatable;
-  /** The missing fields that read as 1. */
+  /** The missing fields that it adds. As `null`, one counts as 0, but takes the same branches as an optional field that is absent. */
   readonly #supplied: readonly string[];
   /** Whether it changes each number, and lengthens each list, before the step. */
   #varies: boolean;
@@ -129,7 +133,10 @@ export class WatchedRun {
       const opaque = isPlain ? undefined : opaqueCopy(source);
       if (opaque) return keep(opaque);
       const copy = keep({});
-      for (const [key, part] of Object.entries(withoutReply(source))) {
+      const fields = Object.entries(withoutReply(source));
+      for (
+        const [key, part] of [...this.#suppliedAt(path, source), ...fields]
+      ) {
         const value = visit(part, `${path}.${key}`);
         const field = { writable: true, enumerable: true, configurable: true };
         Object.defineProperty(copy, key, { value, ...field });
@@ -142,19 +149,24 @@ export class WatchedRun {
     return visit(whole, root);
   }
 
+  #suppliedAt(path: string, owner: object): [string, unknown][] {
+    return this.#supplied.flatMap((field): [string, unknown][] => {
+      const key = field.slice(field.lastIndexOf(".") + 1);
+      if (field !== `${path}.${key}` || Object.hasOwn(owner, key)) return [];
+      return [[key, this.#step.lacking?.includes(field) ? 1 : null]];
+    });
+  }
+
   #trap(path: string): object {
-    const isSupplied = (key: string | symbol): boolean => {
-      if (typeof key === "symbol" || key in {} || probed.test(key)) {
-        return false;
-      }
+    const note = (key: string | symbol): void => {
+      if (typeof key === "symbol" || key in {} || probed.test(key)) return;
       this.missing.add(`${path}.${key}`);
-      return this.#supplied.includes(`${path}.${key}`);
     };
     // With its own `constructor`, libraries such as Immer take a copy for a plain object.
     const plain = Object.defineProperty({}, "constructor", { value: Object });
     const trap = new Proxy(plain, {
-      get: (...given) => isSupplied(given[1]) ? 1 : Reflect.get(...given),
-      has: (...given) => isSupplied(given[1]) || Reflect.has(...given),
+      get: (...given) => (note(given[1]), Reflect.get(...given)),
+      has: (...given) => (note(given[1]), Reflect.has(...given)),
     });
     this.#traps.add(trap);
     return trap;

@@ -109,6 +109,10 @@ export const computations: Record<string, [unknown, RegExp | object]> = {
     })),
     { items: [], total: NaN, note: "none" },
   ],
+  "so it does beside a flag that would have skipped it": [
+    totalOf(({ total }, { isReset }) => isReset ? 0 : (total - 9) / 0),
+    { total: NaN },
+  ],
   "0 / 0 stays allowed in a new field": [
     assign({
       mean: ({ context: { total } }: any) => (total - 9) / (total - 9),

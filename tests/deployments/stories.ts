@@ -47,13 +47,19 @@ const charge: any = {
   actions: assign(({ context }: any) => ({ balance: charged(context) })),
 };
 
+const chargeCopy: any = {
+  actions: assign(({ context }: any) => ({
+    balance: charged(structuredClone(context)),
+  })),
+};
+
 const average: any = { actions: assign({ balance: () => 0 / 0 }) };
 
 function machine(context: any, version?: string): any {
   return createMachine({
     ...version && { version },
     context,
-    on: { set, buy, charge, average },
+    on: { set, buy, charge, chargeCopy, average },
   });
 }
 
@@ -98,10 +104,10 @@ const isRefused = (type: string, reason: RegExp) => (actor: Calls) =>
 
 const nan = /missing field context\.points into NaN.*migrate/;
 
-const lacks = (field: string) => async (actor: Calls) => {
+const lacks = (field: string, type = "charge") => async (actor: Calls) => {
   const reason =
     `context.balance into NaN.* lacks context.${field}\\b.*migrate`;
-  await isRefused("charge", new RegExp(reason))(actor);
+  await isRefused(type, new RegExp(reason))(actor);
   assert.equal((await actor.context()).balance, 5);
 };
 
@@ -239,6 +245,19 @@ export const stories: Record<string, readonly Deployment[]> = {
   "nor does a nested one": [
     [machine({ balance: 5, plan: {} }), {}, visit],
     [machine({ balance: 5, plan: { fee: 1 } }), {}, lacks("plan.fee")],
+  ],
+  "nor does one that is read from a copy": [
+    [machine(() => ({ balance: 5 })), {}, visit],
+    [machine(() => ({ balance: 5, fee: 1 })), {}, lacks("fee", "chargeCopy")],
+    [machine({ balance: 5 }), {}, sets({ plan: {} })],
+    [machine({ plan: { fee: 1 } }), {}, lacks("plan.fee", "chargeCopy")],
+  ],
+  "a number may become NaN beside a new field that it doesn't depend on": [
+    [machine(() => ({ balance: 5 })), {}, visit],
+    [machine(() => ({ balance: 5, fee: 1 })), {}, async (actor) => {
+      await actor.ask("average");
+      await has({ balance: NaN })(actor);
+    }],
   ],
   "a number may become NaN if no number is missing, except for some inputs": [
     [machine(() => ({ balance: 5 })), {}, visit],
