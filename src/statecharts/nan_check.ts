@@ -21,7 +21,7 @@ import {
   type Found,
   missingFieldError,
 } from "./nan_fields.ts";
-import { muted, type WatchedRun } from "./watched_run.ts";
+import { muted, type Repeatable, type WatchedRun } from "./watched_run.ts";
 
 /** How many values of large contexts an actor copies between two saves or commits, which encode all values anyway. */
 const CREDIT = 100_000;
@@ -32,12 +32,24 @@ const PURE_AFTER = 2_000;
 /** Limit of the types that an actor keeps that count for, since callers can make up types. */
 const TYPES_MAX = 256;
 
-/** For an actor in memory, which any other error would end. A refusal undoes the step instead. */
+/**
+ * For an actor in memory, which any other error would end. A refusal undoes the step instead.
+ *
+ * It looks only for the fields of a newer version. Nothing would repeat a refused timer, and the context may hold a service
+ * that a repeated `assign` would call again.
+ */
 export function refuseNaN(self: Ref, event: AnyEvent): void {
   const before = self._snapshot;
   if (!isStatechart(self)) return;
   self._deferred.push(() => {
-    const error = errorOf(self, before, event);
+    const found = findNaN([{
+      was: before.context,
+      is: self._snapshot.context,
+    }]);
+    if (!found) return;
+    const step = repeatable(self, before, event);
+    const error = (found.was === "missing" || step.lacking?.length) &&
+      missingFieldError(step, found);
     if (!error) return;
     noteRefusal({ error, self, before, to: undefined });
     throw error;
@@ -106,28 +118,36 @@ function errorOf(
   self: Ref,
   before: Ref["_snapshot"],
   event: AnyEvent,
-  notes?: ContextNotes,
-  sent?: Found,
+  notes: ContextNotes | undefined,
+  sent: Found | undefined,
 ): TypeError | undefined {
-  const { context } = before, is = self._snapshot.context;
-  const former = (part: unknown): object | undefined =>
-    notes?.pairs.get(part)?.was as object | undefined;
-  const pairs = [{ was: former(context) ?? context, is }];
+  const was = notes?.pairs.get(before.context)?.was ?? before.context;
+  const pairs = [{ was, is: self._snapshot.context }];
   if (notes) { for (const pair of notes.pairs.values()) pairs.push(pair); }
   const found = findNaN(pairs) ?? sent;
-  if (!found) return undefined;
-  const { machine } = before as unknown as AnyMachineSnapshot;
-  const lacking = restoredMachines.has(self)
-    ? lackingPaths(machine, former(context) ?? context)
-    : [];
-  return missingFieldError({
+  return found &&
+    missingFieldError(repeatable(self, before, event, notes), found);
+}
+
+function repeatable(
+  self: Ref,
+  before: Ref["_snapshot"],
+  event: AnyEvent,
+  notes?: ContextNotes,
+): Repeatable {
+  const { machine, context } = before as unknown as AnyMachineSnapshot;
+  const former = (part: unknown): object | undefined =>
+    notes?.pairs.get(part)?.was as object | undefined;
+  return {
     context,
     event,
     former,
-    lacking,
+    lacking: restoredMachines.has(self)
+      ? lackingPaths(machine, former(context) ?? context)
+      : [],
     take: (context, event, run) =>
       rehearse(self, { ...before, context }, event as AnyEvent, run),
-  }, found);
+  };
 }
 
 function ignore(): void {}

@@ -117,3 +117,20 @@ Deno.test("the search for NaN ends in a cycle", async () => {
   const node = await all.saving(createMachine({ on } as any), kinds.memory);
   assert.equal(await all.ask(node, "ann", { type: "link" }), "linked");
 });
+
+Deno.test("a timer in memory goes on, and runs its assign once, if it computes with a field that isn't set yet", async () => {
+  await using all = new SavingNodes();
+  let calls = 0;
+  const tick = assign(({ context }: any) => ({
+    ticks: ++calls,
+    ages: [...context.ages, 9 - context.since],
+  }));
+  const after = { 100: { target: "on", reenter: true, actions: tick } };
+  const context = { ticks: 0, ages: [] }, states = { on: { after } };
+  const gauge = createMachine({ context, initial: "on", states } as any);
+  const node = await all.saving(gauge, kinds.memory);
+  await all.contextOf(node, "ann");
+  await all.pass(350);
+  const { ticks, ages } = await all.contextOf(node, "ann");
+  assert.deepEqual([ticks, ages], [3, [NaN, NaN, NaN]]);
+});
