@@ -7,7 +7,7 @@
 import assert from "node:assert/strict";
 import { postpone } from "rookery";
 import { createMachine, forwardTo, raise, sendParent, sendTo } from "xstate";
-import type { RefusedStore } from "../../src/durable/format/refused.ts";
+import { findRefused, readRefused } from "../../src/durable/operate/refused.ts";
 import type { Cluster } from "../postpone/cluster.ts";
 
 const due = { type: "due" }, later = { delay: 60_000 };
@@ -96,7 +96,7 @@ function machineOf({ child, ...config }: any): any {
 /** Runs all of them side by side, as types of the cluster's kind. `kept` is the store that its nodes use. */
 export async function playTimers(
   cluster: Cluster,
-  kept: Pick<RefusedStore, "findRefused">,
+  kept: any,
 ): Promise<void> {
   const { kind } = cluster;
   const store = { keyed: false, saved: { everyMs: 20 } }[kind as string];
@@ -136,8 +136,13 @@ export async function playTimers(
   );
   assert.deepEqual(reported.sort(), expected.sort());
   for (const [name, to] of all) {
-    const page = { name, after: { id: "", key: "" }, limit: 9 };
-    const count = kind === "durable" && to !== undefined ? 1 : 0;
-    assert.equal((await kept.findRefused(page)).length, count, name);
+    // A retry goes to the top machine, which must not take a child's event for its own.
+    const type = `${to}/due`.slice(1);
+    const refused = await readRefused(kept, await findRefused(kept, name));
+    assert.deepEqual(
+      refused.map(({ event }) => event),
+      kind === "durable" && to !== undefined ? [{ type }] : [],
+      name,
+    );
   }
 }
