@@ -2,6 +2,7 @@
  * Rolls random releases forward and back under traffic and outages. The model is a set of events for each counter: a counter has
  * each acknowledged event once, and no refused one. Each event adds another power of two, so a value shows its events.
  * An event with another release's field must be refused, and so must a release that lacks a proper `migrate`.
+ * `side_actors.ts` has the models of creations and timers.
  *
  * @module
  */
@@ -19,6 +20,7 @@ import {
   statechartOf,
   unitOf,
 } from "./releases.ts";
+import { SideActors } from "./side_actors.ts";
 
 /** The model of one counter of one actor. Its numbers are sets of bits. */
 class Counter {
@@ -49,6 +51,7 @@ async function trial(seed: number, isSaved: boolean): Promise<void> {
     const id = `${key} ${n}`;
     return counters.get(id) ?? counters.set(id, new Counter()).get(id)!;
   };
+  const side = new SideActors(all, isSaved);
   const start = async (release: Release) => {
     const machine = machineOf(release),
       options = {
@@ -56,6 +59,7 @@ async function trial(seed: number, isSaved: boolean): Promise<void> {
         ...isSaved ? { ...saved, idleMs: 1_500 } : { store: undefined },
       };
     const node: any = await all.saving(machine, options);
+    side.host(node, release);
     const careless = [(stored: any) => stored];
     for (
       const migrate of release.major > 1 ? [...careless, undefined] : careless
@@ -92,6 +96,7 @@ async function trial(seed: number, isSaved: boolean): Promise<void> {
     calls.push(asked.then(answered, failed));
   };
   const traffic = async (): Promise<void> => {
+    calls.push(side.call(hosts[0]!.node, releases));
     for (let n = 0; n < 6; n++) {
       call();
       await all.pass(below(400));
@@ -133,6 +138,7 @@ async function trial(seed: number, isSaved: boolean): Promise<void> {
       if (child) assert.equal(child[nameOf(n, 1)], value);
     }
   }
+  await side.check(node);
   assert.ok(counters.values().some(({ acknowledged }) => acknowledged > 0));
 }
 
