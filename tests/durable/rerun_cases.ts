@@ -256,6 +256,38 @@ cases[
   assert.match(await it.outcome(), refusesEarly);
 };
 
+for (const optional of [false, true]) {
+  cases[
+    `a handler that refuses is parked, although an earlier rerun has begun ${
+      optional ? "an optional" : "a"
+    } step in place of the charge`
+  ] = async (it) => {
+    await it.start("handler", async ({ step, refuse }) => {
+      await step("price", it.work("price"));
+      if (!it.isLater) return step("charge", it.hang("charge"));
+      await step("sorry", it.work("sorry", { fails: 1 }), { optional });
+      return refuse("closed");
+    });
+    await it.replace("kill");
+    assert.match(await it.outcome(), refusesEarly);
+    assert.match(await it.retry(), /^refused: .*closed/);
+    assert.equal(it.ran.join(), "price,charge,sorry,sorry");
+  };
+}
+
+cases["a workflow that omits a slow step after a crash is reported"] = async (
+  it,
+) => {
+  await it.start("workflow", async ({ step }) => {
+    await step("price", it.work("price"));
+    return it.isLater ? "too late" : step("charge", it.hang("charge"));
+  });
+  await it.cluster.advance(2_000);
+  await it.replace("kill");
+  assert.equal(await it.outcome(), "too late");
+  assert.match(it.warnings, /returns without calling "charge"/);
+};
+
 cases["a workflow whose result only looks like a refusal isn't parked"] =
   async (it) => {
     const refusal = { code: "refused", isRefusal: true };
@@ -361,18 +393,21 @@ cases[
   );
 };
 
-cases[
-  "a replay that fails before its first step keeps the attempts of its work"
-] = async (it) => {
-  let runs = 0;
-  await it.start("invoke", async ({ step }) => {
-    if (++runs === 2) throw new Error("ECONNREFUSED");
-    await step("pack", it.work("pack"));
-    await step("ship", it.hang("ship"));
-  }, { attempts: 3 });
-  await it.replace("kill");
-  assert.deepEqual([await it.outcome(), runs], ["done", 3]);
-};
+for (const as of ["workflow", "invoke"] as const) {
+  cases[
+    `a replay of a ${as} that fails before its first step keeps the attempts of its work`
+  ] = async (it) => {
+    let runs = 0;
+    await it.start(as, async ({ step }) => {
+      if (++runs === 2) throw new Error("ECONNREFUSED");
+      await step("pack", it.work("pack"));
+      await step("ship", it.hang("ship"));
+      return "done";
+    }, { attempts: 3 });
+    await it.replace("kill");
+    assert.deepEqual([await it.outcome(), runs], ["done", 3]);
+  };
+}
 
 for (const optional of [false, true]) {
   cases[

@@ -7,6 +7,7 @@
  */
 import { isHandlerRefusal } from "../../protocol/general/reason.ts";
 import type { StepsRetry } from "../../statecharts/failures.ts";
+import type { Names } from "./error_copies.ts";
 import { listOf } from "./names.ts";
 import type { StepRecord } from "./record.ts";
 
@@ -57,16 +58,29 @@ export class BegunSteps {
     return !begun.has(name) && (this.#isHandler || !hasResult);
   }
 
+  /** Whether a later run that calls this step could wrongly seem to have got past those that this run has omitted so far. */
+  isDetour(name: string, called: Names): boolean {
+    return this.#isHandler && !this.#record.begun.has(name) &&
+      this.#omitted(called).length > 0;
+  }
+
+  /** A step that the run has got past doesn't count, since a deployment may rename or remove steps. */
+  #omitted(called: Names): readonly string[] {
+    const { detours } = this.#record;
+    const reached = this.#earlier
+      .findLastIndex((it) => called.has(it) && !detours.has(it));
+    return this.#earlier.slice(reached + 1).filter((it) => !called.has(it));
+  }
+
   /** Judges a run that has called these steps, and has returned. The output of a handler has its refusal as `error`. */
   earlyEnd(
     output: unknown,
     called: ReadonlyMap<string, unknown>,
   ): EarlyEnd | undefined {
-    const earlier = this.#earlier, hasCalled = called.size > 0;
-    // A step that the run has got past doesn't count, since a deployment may rename or remove steps.
+    const hasCalled = called.size > 0;
     const omitted = this.#hasUnnamed && !hasCalled
       ? [""]
-      : earlier.slice(earlier.findLastIndex((it) => called.has(it)) + 1);
+      : this.#omitted(called);
     const [step] = omitted;
     if (step === undefined || step === this.#accepted) return undefined;
     const { error } = Object(this.#isHandler && output);
