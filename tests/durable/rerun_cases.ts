@@ -275,6 +275,21 @@ for (const optional of [false, true]) {
   };
 }
 
+cases[
+  "a workflow that throws after a crash in its charge is parked, until retry() accepts that"
+] = async (it) => {
+  await it.start("workflow", async ({ step }) => {
+    if (it.isLater) throw new Error("Too late");
+    await step("charge", it.hang("charge"));
+  }, { attempts: 2 });
+  await it.replace("kill");
+  assert.match(
+    await it.outcome(),
+    /^parked: .*throws without calling "charge".*Too late/,
+  );
+  assert.equal(await it.retry(), "undefined: Too late");
+};
+
 cases["a workflow that omits a slow step after a crash is reported"] = async (
   it,
 ) => {

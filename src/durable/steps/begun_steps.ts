@@ -52,7 +52,7 @@ export class BegunSteps {
   /** Whether the beginning of this step must be stored before it starts, since a crash would leave no trace of it. */
   needsNote(name: string): boolean {
     // An entry keeps the acceptance from applying to later runs.
-    if (this.#accepted !== undefined) return true;
+    if (this.isAccepted) return true;
     const { begun, hasResult } = this.#record;
     // After a result, a run without any step parks anyway.
     return !begun.has(name) && (this.#isHandler || !hasResult);
@@ -72,10 +72,16 @@ export class BegunSteps {
     return this.#earlier.slice(reached + 1).filter((it) => !called.has(it));
   }
 
-  /** Judges a run that has called these steps, and has returned. The output of a handler has its refusal as `error`. */
+  /** Whether an operator lets this run end early. */
+  get isAccepted(): boolean {
+    return this.#accepted !== undefined;
+  }
+
+  /** Judges a run that has called these steps, and has ended. The output of a handler has its refusal as `error`. */
   earlyEnd(
     output: unknown,
     called: ReadonlyMap<string, unknown>,
+    verb: "returns" | "throws" = "returns",
   ): EarlyEnd | undefined {
     const hasCalled = called.size > 0;
     const omitted = this.#hasUnnamed && !hasCalled
@@ -85,7 +91,7 @@ export class BegunSteps {
     if (step === undefined || step === this.#accepted) return undefined;
     const { error } = Object(this.#isHandler && output);
     const refusal = isHandlerRefusal(error) ? error : undefined;
-    const text = `${refusal ? "refuses" : "returns"} without calling ${
+    const text = `${refusal ? "refuses" : verb} without calling ${
       step ? listOf(omitted) : "its first step"
     }, which an earlier run has begun`;
     const parks = refusal !== undefined ||
