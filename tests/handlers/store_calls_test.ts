@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { Cluster } from "../postpone/cluster.ts";
+import { intercepted } from "../support/store_link.ts";
 import { type Add, handwritten, withHandlers } from "./counters.ts";
 
 const asks = 20;
@@ -41,3 +42,30 @@ for (const [type, commits] of [["now", 1], ["later", 2]] as const) {
     assert.equal(calls.append, commits * asks);
   });
 }
+
+Deno.test("work without a step writes no journal when another node continues it", async () => {
+  let writes = 0, runs = 0;
+  await using cluster = new Cluster("durable", {
+    link: (store) =>
+      intercepted(store, (call, method) => {
+        if (String(method) === "writeLogs") writes++;
+        return call();
+      }),
+  });
+  const machine = withHandlers(
+    0,
+    () => ++runs === 1 ? new Promise(() => {}) : Promise.resolve(1),
+  );
+  const settings = { topologies: {}, drain_ms: 0 };
+  const first = await cluster.start(settings);
+  cluster.host(first, machine);
+  await cluster.settle(cluster.actorAt(first).enqueue({ type: "later" }));
+  await cluster.advance(500);
+  await cluster.stop(first);
+  const second = await cluster.start(settings);
+  cluster.host(second, machine);
+  const sum = await cluster.settle(
+    cluster.actorAt(second).ask({ type: "now" }),
+  );
+  assert.deepEqual({ sum, runs, writes }, { sum: 2, runs: 2, writes: 0 });
+});
