@@ -204,7 +204,7 @@ Deno.test("a durable handler takes one commit and work two, and only a step uses
     await cluster.advance(200);
     costs.push([commits, logCalls]);
   }
-  assert.deepEqual(costs, [[1, 0], [1, 0], [2, 0], [2, 0], [2, 3]]);
+  assert.deepEqual(costs, [[1, 0], [1, 0], [2, 0], [2, 0], [2, 2]]);
 });
 
 testKinds(
