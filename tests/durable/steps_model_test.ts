@@ -25,7 +25,7 @@ async function check(seed: number, plan: Plan) {
 
 scenario("random functions keep the rules of steps", async (seed) => {
   await check(seed, planOf(seed));
-}, { count: 160, known: [289, 372, 3816, 11610, 3280806005] });
+}, { count: 160, known: [289, 372, 3816, 11610, 8086759, 3280806005] });
 
 scenario("requeued functions keep the rules of steps", async (seed) => {
   const plan = planOf(seed);

@@ -110,7 +110,8 @@ export class Trial implements Stage {
     const { oracle } = this, sinceMs = oracle.nowMs;
     replica.stopped = replica.node.stop().then(() =>
       oracle.expect(
-        oracle.nowMs - sinceMs <= 2_000 || oracle.hasStrayed || oracle.isForced,
+        oracle.nowMs - sinceMs <= oracle.stopMsMax || oracle.hasStrayed ||
+          oracle.isForced,
         "drain",
         "stop() waits in vain",
       )
