@@ -296,6 +296,27 @@ export const cases: Record<string, (pool: Pool) => Promise<void>> = {
     }
   },
 
+  async "a follower finds the run of an actor that a handler has created"(
+    pool,
+  ) {
+    const [server, agent] = [await pool.start(), await pool.start()];
+    agent.host("build", pipeline(pool, 0), {
+      requireCreate: true,
+      logs: { lint: { pipedBy: "lint" } },
+    });
+    server.host("repo", repo);
+    await pool.sleep(1_100);
+    const actor = server.actor("build", "1");
+    const follow = () =>
+      Array.fromAsync(actor.log("lint").follow({ untilEnd: true }));
+    await assert.rejects(follow(), { code: "norun" });
+    for (const line of ["lint 1", "lint 2"]) {
+      await server.actor("repo", "web").ask({ type: "push", key: "1" });
+      assert.deepEqual(valuesOf(await follow()), [line]);
+      await actor.delete();
+    }
+  },
+
   async "a finished actor answers only from its final state"(pool) {
     const node = await pool.start();
     node.host("build", build, { requireCreate: true });

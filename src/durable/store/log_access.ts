@@ -43,6 +43,7 @@ export class LogAccess {
   readonly #read: (query: LogQuery) => Promise<LogPage>;
   readonly #write: (batch: PipeBatch) => Promise<PipeResult>;
   readonly #runs: RunCheck;
+  readonly #isUnborn: ((id: string) => Promise<boolean>) | undefined;
   /** By the id of the actor. */
   readonly #followers = new Map<string, Set<Follower>>();
   /** The logs whose latest page couldn't be unsealed, by the id of the actor and their name. */
@@ -51,8 +52,10 @@ export class LogAccess {
   /** Called when `unsealText` starts to fail for a log. The store's health doesn't show that. */
   onUnreadable: ((id: string, error: unknown) => void) | undefined;
 
-  constructor(store: Store) {
+  /** @param isUnborn Whether the actor doesn't exist, but a creation waits for it. */
+  constructor(store: Store, isUnborn?: (id: string) => Promise<boolean>) {
     this.#store = store;
+    this.#isUnborn = isUnborn;
     this.#runs = new RunCheck((id) => store.load(id));
     const overlaps = store.appendsOverlap === true;
     this.#read = groupReads((queries) => this.#readAll(queries), overlaps);
@@ -72,9 +75,13 @@ export class LogAccess {
     return ++this.#generation;
   }
 
-  /** @throws {TryAgain} If the store fails. */
+  /** @throws {TryAgain} If the store fails, or the query is for the run of an actor whose first step is still to come. */
   async read(query: LogQuery): Promise<LogPage> {
     const store = this.#store;
+    const isOpen = query.withRun && query.run === undefined;
+    if (isOpen && await this.#isUnborn?.(query.id).catch(storeFailed)) {
+      throw new TryAgain(`${query.id} has not started yet`);
+    }
     let page: LogPage | undefined;
     do {
       page = await this.#read(query).catch(storeFailed);
