@@ -13,7 +13,7 @@ import {
   fromPromise,
   setup,
 } from "xstate";
-import { shareOf } from "../../src/durable/host/slots.ts";
+import { shareOf, termsOf } from "../../src/durable/host/slots.ts";
 import type { DurableStore } from "../../src/ports/store.ts";
 import type { World } from "../../src/ports/world.ts";
 import {
@@ -87,17 +87,16 @@ const reported = ({ events }: SimulatedPool, pattern: RegExp) =>
   events.filter((event) => pattern.test(JSON.stringify(event))).length;
 
 Deno.test("a share grows by what the slots and versions of other nodes leave", () => {
-  const limited = ["q"],
-    share = (...others: object[]) => shareOf("q", 9, others as never);
-  assert.equal(share({ limited }, { limited }), 3);
-  assert.equal(share({ limited }, {}), 5);
-  assert.equal(share({ limited }, { limited, unfit: limited }), 5);
-  assert.equal(share({ limited }, { limited, slots: { q: 1 } }), 4);
+  const policy = { concurrency: 9 }, shares = { q: termsOf(policy) };
+  const share = (...others: object[]) => shareOf("q", policy, others as never);
+  assert.equal(share({ shares }, { shares }), 3);
+  assert.equal(share({ shares }, {}), 5);
+  assert.equal(share({ shares }, { shares, slots: { q: 1 } }), 4);
   assert.equal(
-    share({ limited, slots: { q: 7 } }, { limited, slots: { q: 0 } }),
+    share({ shares, slots: { q: 7 } }, { shares, slots: { q: 0 } }),
     5,
   );
-  assert.equal(shareOf("q", Infinity, [{ limited }] as never), Infinity);
+  assert.equal(shareOf("q", {}, [{}] as never), Infinity);
 });
 
 test("replicas that share a limit on a slow store keep to it, with less than a write of the ledger for each job", async (pool) => {
@@ -136,6 +135,49 @@ test("replicas that share a limit on a slow store keep to it, with less than a w
   const tookMs = pool.world.clock.nowMs() - startMs;
   assert.equal(peak, 9);
   assert.ok(writes < 120 && tookMs < 450, `${writes} writes in ${tookMs} ms`);
+});
+
+/** Hosts jobs of a second each. `starts` gets the node of each run. */
+function hostJobs(pool: Pool, node: Untyped, run: object, starts: unknown[]) {
+  const work = fromPromise(() => (starts.push(node), pool.sleep(1_000)));
+  const machine = setup({ actors: { run: work } }).createMachine(once());
+  node.host("job", machine, { work: { run } });
+}
+
+const createJobs = (node: Untyped, length: number) =>
+  Promise.all(
+    Array.from({ length }, (_, key) => node.actor("job", `${key}`).create()),
+  );
+
+for (
+  const other of [
+    { concurrency: 1 },
+    { concurrency: 12, rate: { count: 1, perMs: 60_000 } },
+    { concurrency: 12, perKey: { key: () => "all", concurrency: 1 } },
+  ]
+) {
+  test(`a replica leaves no share to one with the limits ${JSON.stringify(other)}`, async (pool) => {
+    const node = await pool.start(), starts: unknown[] = [];
+    hostJobs(pool, node, { concurrency: 12 }, starts);
+    hostJobs(pool, await pool.start(), other, starts);
+    await pool.sleep(2_000);
+    await createJobs(node, 12);
+    await pool.sleep(900);
+    assert.equal(starts.length, 12);
+  });
+}
+
+test("a replica leaves a share to a newcomer only once that has stayed", async (pool) => {
+  const server = await pool.start(), starts: unknown[] = [];
+  hostJobs(pool, server, { concurrency: 4 }, starts);
+  await createJobs(server, 120);
+  await pool.sleep(12_500);
+  const script = await pool.start();
+  hostJobs(pool, script, { concurrency: 4 }, starts);
+  await pool.sleep(8_000);
+  assert.equal(starts.indexOf(script), -1);
+  await pool.sleep(6_000);
+  assert.equal(starts.slice(-4).filter((it) => it === script).length, 2);
 });
 
 test("a node without any policy runs what a node with 0 leaves", async (pool) => {

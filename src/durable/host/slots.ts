@@ -6,6 +6,7 @@
  * @module
  */
 import type { Waiting } from "../../api/durable_waiting.ts";
+import type { WorkPolicy } from "../../api/durable_work.ts";
 import type { About } from "../cluster/lease.ts";
 
 /** The processes that may start work now. One that drains or is silent starts nothing. */
@@ -15,19 +16,26 @@ export function takers<Peer extends About & { readonly isStale?: boolean }>(
   return all.filter(({ isTaking, isStale }) => isTaking && !isStale);
 }
 
+/** The limits that count for all processes, as a text for `About.shares`. Undefined if there is no `concurrency` to share. */
+export function termsOf(policy: WorkPolicy): string | undefined {
+  if (policy.concurrency === undefined) return undefined;
+  return [policy, policy.perKey]
+    .flatMap((it) => [it?.concurrency, it?.rate?.count, it?.rate?.perMs])
+    .join();
+}
+
 /**
  * How many runs a process without `perNode` takes from a queue: an even share of `concurrency`, or more if the slots of
- * `others` are too few for their shares. A process that lacks the version of some actors may never fill its share, so it gets none.
+ * `others` are too few for their shares. Only a process with the same limits gets one, since another may never fill it.
  */
 export function shareOf(
   queue: string,
-  concurrency: number,
+  policy: WorkPolicy,
   others: readonly About[],
 ): number {
+  const { concurrency = Infinity } = policy, terms = termsOf(policy);
   const slots = others
-    .filter(({ limited, unfit }) =>
-      limited?.includes(queue) && !unfit?.includes(queue)
-    )
+    .filter(({ shares }) => shares?.[queue] === terms)
     .map(({ slots }) => slots?.[queue] ?? Infinity)
     .sort((a, b) => a - b);
   let left = concurrency, count = slots.length + 1;
