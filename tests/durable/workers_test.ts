@@ -180,6 +180,48 @@ test("a replica leaves a share to a newcomer only once that has stayed", async (
   assert.equal(starts.slice(-4).filter((it) => it === script).length, 2);
 });
 
+for (
+  const limit of [
+    { concurrency: 2 },
+    { perKey: { key: () => "all", concurrency: 2 } },
+  ]
+) {
+  test(`with slots and ${Object.keys(limit)}, another node's backlog doesn't starve an actor that can't move`, async (pool) => {
+    const [holder, busy] = [await pool.start(), await pool.start()];
+    const starts: unknown[] = [];
+    const run = fromPromise((
+      { input },
+    ) => (starts.push(input), pool.sleep(1_000)));
+    const machine = setup({ actors: { run, listen: fromCallback(() => {}) } })
+      .createMachine({
+        initial: "idle",
+        on: { go: ".free", listen: ".pinned" },
+        states: {
+          idle: {},
+          free: once(),
+          pinned: {
+            invoke: { src: "listen" },
+            initial: "idle",
+            states: { idle: { on: { go: "busy" } }, busy: once("pinned") },
+          },
+        },
+      });
+    const work = { run: { ...limit, perNode: { concurrency: 2 } } };
+    const go = (key: string) => busy.actor("job", key).ask({ type: "go" });
+    holder.host("job", machine, { work });
+    await holder.actor("job", "pinned").ask({ type: "listen" });
+    busy.host("job", machine, { work });
+    await pool.sleep(2_050);
+    for (const key of ["a", "b", "pinned", ..."cdefghijkl"]) await go(key);
+    await pool.sleep(4_000);
+    assert.equal(
+      starts.length > 5 && starts.slice(0, 5).includes("pinned"),
+      true,
+      `${starts}`,
+    );
+  });
+}
+
 test("a node without any policy runs what a node with 0 leaves", async (pool) => {
   const [server, agent] = [await pool.start(), await pool.start()];
   server.host("job", quick.createMachine(once()), slots(0));
