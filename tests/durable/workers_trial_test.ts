@@ -189,4 +189,4 @@ scenario("work runs where there is room, whatever happens to the nodes", async (
   assert.deepEqual([...finished].sort(), all.sort());
   const left = [...servers, ...workers].filter(({ isTaking }) => isTaking);
   await sim.settle(Promise.all(left.map(({ stop }) => stop())));
-}, { count: 32, known: [3853460915] });
+}, { count: 32, known: [3853460915, 3980843759, 1218706220] });
