@@ -124,8 +124,20 @@ scenario("work runs where there is room, whatever happens to the nodes", async (
     const before = pairs, nowMs = sim.clock.nowMs();
     pairs = new Map();
     const queue = await store.readQueue("batch/job", 0);
-    // The jobs of a killed node keep their places until its lease has ended.
-    const taken = queue.running.values().reduce((sum, n) => sum + n, 0);
+    // The jobs of a killed node keep their places until its lease has ended, also those that it was about to start.
+    const dead = (await store.renewLease("", "")).filter(({ about }) =>
+      workers.some(({ isUp, node }) =>
+        !isUp && JSON.parse(about).node === node.name
+      )
+    );
+    const { grants = [] } = JSON.parse(queue.text ?? "{}");
+    const unstarted = grants.filter(({ lease, offeredUntilMs }: Untyped) =>
+      offeredUntilMs === undefined && dead.some(({ id }) => id === lease)
+    );
+    const taken = queue.running.values().reduce(
+      (sum, n) => sum + n,
+      unstarted.length,
+    );
     for (const key of open.keys()) {
       const row = await store.load(`batch/${key}`);
       if (!row) continue;
