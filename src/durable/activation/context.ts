@@ -80,7 +80,7 @@ export class Context {
   putOff: PutOff | undefined;
   /** Calls of `tidy` since a message came. Only messages keep an actor without work in memory. */
   idleTicks = Infinity;
-  /** The same for messages from a program, and not from the outbox of an actor. */
+  /** The same for messages from a program, and not from the outbox of an actor. It stands still while one waits. */
   callerTicks = Infinity;
   /**
    * Turns that were refused after an attempt without an answer. That attempt may be stored, now or later, while their items
