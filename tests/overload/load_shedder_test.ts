@@ -55,6 +55,17 @@ Deno.test("an ask proves overload once it has less than a turn and 50 ms left", 
   assert.deepEqual(shed(moving(2_851), line, 2_851), [1]);
 });
 
+Deno.test("with uneven turns, the mean one decides whether an ask is about to time out", () => {
+  const shedder = new LoadShedder("shop"), line = [undefined, ask(3_000)];
+  let nowMs = 700;
+  for (let turn = 0; turn < 12; turn++) {
+    const sinceMs = nowMs;
+    shedder.took(nowMs += turn % 3 ? 100 : 300, sinceMs);
+  }
+  assert.deepEqual(shed(shedder, line, 2_760), []);
+  assert.deepEqual(shed(shedder, line, 2_790), [1]);
+});
+
 Deno.test("a line that has taken fewer than four turns refuses nothing", () => {
   const shedder = new LoadShedder("shop");
   for (const nowMs of [2_700, 2_800, 2_900]) shedder.took(nowMs, nowMs - 100);

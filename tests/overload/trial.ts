@@ -106,8 +106,7 @@ async function checkRush(rush: Rush, seed: number): Promise<void> {
   // A page retries during the first half of its timeout, and its last attempt may be refused only at its turn.
   const busyMsMax = timeoutMs / 2 + (rush.via === "page" ? 750 : 0);
   assert(figures.busyMs < busyMsMax, `Late refusals: ${shown}`);
-  const timeoutsMax = rush.via === "page" ? 5 : 2;
-  assert(figures.timeouts <= timeoutsMax, `Timeouts instead of busy: ${shown}`);
+  assert(figures.timeouts <= 2, `Timeouts instead of busy: ${shown}`);
   assert(figures.recoveryMs <= 1_200 + 2 * unevenMs, `Slow recovery: ${shown}`);
   assert(figures.coldMs <= coldMsMax, `Another actor waits: ${shown}`);
 }

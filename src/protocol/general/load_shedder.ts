@@ -18,7 +18,7 @@
  */
 import { Pace } from "./pace.ts";
 
-/** An ask is about to time out if it has one turn and this much left, in ms. It covers the way of the refusal. */
+/** An ask is about to time out if it has a mean turn and this much left, in ms. It covers the way of the refusal. */
 const MARGIN_MS = 50;
 
 /** During a flood, the longest wait, in ms and as a part of the caller's time. */
@@ -290,7 +290,7 @@ export class LoadShedder {
       const { limitMs, untilMs } = ask, leftMs = untilMs - nowMs;
       const isAlike = this.#floodMs > 0 && limitMs <= ALIKE * provenMs;
       const isLate = isAlike && limitMs - leftMs > SHORT_MS ||
-        leftMs < this.#pace.usualMs + MARGIN_MS;
+        leftMs < this.#pace.meanMs + MARGIN_MS;
       if (isLate) provenMs = Math.max(provenMs, limitMs);
     }
     return provenMs;
