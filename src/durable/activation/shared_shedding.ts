@@ -19,6 +19,12 @@ import {
 /** Each hot actor takes a whole turn of each round, so only a few may count as hot. */
 const HOT_SHARE = 1 / 3;
 
+/**
+ * An ask may wait for several rounds, if its actor is busy with earlier ones. So one late ask doesn't show that the line is too long,
+ * and a pool of workers would keep up the flood that it starts.
+ */
+const FLOOD_SHARE = 3 / 4;
+
 /** An actor that waits for its turn. */
 interface Waiting {
   readonly id: string;
@@ -70,6 +76,7 @@ export class SharedShedding {
     for (const { id, items } of actors) {
       if (loads.isShared(id)) line.push(...items.filter(isOpen));
     }
+    shared.floodShare = FLOOD_SHARE;
     for (const item of shared.shed(line, deadlineOf, wallMs)) {
       item.shedBy = shared;
     }

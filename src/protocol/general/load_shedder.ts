@@ -75,6 +75,8 @@ export class LoadShedder {
   batchMs = 0;
   /** Whether other actors wait behind the line. */
   isShared = false;
+  /** For a line in which some asks wait far longer than others: the part of the proven timeout that its events must take for a flood. */
+  floodShare = 0;
   readonly #actor: string;
   readonly #listener: OverloadListener | undefined;
   readonly #pace = new Pace();
@@ -213,6 +215,7 @@ export class LoadShedder {
     const provenMs = this.#proof(line, deadlineOf, nowMs);
     if (provenMs === 0) return none;
     const begins = this.#provenMs === 0 && this.#hasExcess &&
+      lengthOf(line) * this.#pace.meanMs >= this.floodShare * provenMs &&
       (lengthOf(line) > this.#firstLength ||
         isFedLate(line, deadlineOf, nowMs));
     if (begins) {
