@@ -48,8 +48,10 @@ if (values.resume && resumed === undefined) {
 // Left over from debugging, it would replace all other seeds.
 Deno.env.delete("ROOKERY_SEED");
 
-const endsAtMs = Date.now() + durationMs;
-const hasTime = (): boolean => Date.now() < endsAtMs;
+let endsAtMs: number | undefined;
+/** The time counts from the first job, so that even a short soak on a busy machine runs one. */
+const hasTime = (): boolean =>
+  Date.now() < (endsAtMs ??= Date.now() + durationMs);
 const isStrict = Deno.env.get("ROOKERY_REQUIRE") === "all";
 const noRecord: Passes = { has: () => false, add: () => {} };
 const results: Result[] = [];
