@@ -1,5 +1,6 @@
 /** The cases of `workers_cases.ts` on SQLite and PostgreSQL, in real time. */
 import assert from "node:assert/strict";
+import { DatabaseSync } from "node:sqlite";
 import { setTimeout as sleep } from "node:timers/promises";
 import { startNode } from "rookery";
 import { type DurableStore, PostgresStore, SqliteStore } from "rookery/durable";
@@ -29,7 +30,13 @@ async function onPool(
     );
     const durable = { store, lease_ms: 3_000 }, name = `n${++count}@test`;
     const node = stack.use(
-      await startNode({ topologies: {}, warnings: false, name, durable, drain_ms: 0 }),
+      await startNode({
+        topologies: {},
+        warnings: false,
+        name,
+        durable,
+        drain_ms: 0,
+      }),
     );
     stack.defer(() => void (isCut = false));
     return Object.assign(node, { cut: () => void (isCut = true) });
@@ -98,3 +105,36 @@ Deno.test("on SQLite, a creation that was void doesn't void a later one", () =>
       "new",
     );
   }));
+
+Deno.test("on SQLite, the numbers of creations grow although the clock goes back", async () => {
+  const folder = await Deno.makeTempDir(), file = `${folder}/store.db`;
+  const onFile = (check: Parameters<typeof onPool>[1]) =>
+    onPool(() => new SqliteStore(file), check);
+  const change = (statement: string) => {
+    using db = new DatabaseSync(file);
+    return db.prepare(statement).all();
+  };
+  const push = () =>
+    onFile(async (pool) => {
+      const [node, agent] = [await pool.start(), await pool.start()];
+      agent.host("build", build);
+      node.host("repo", repo);
+      await pool.sleep(1_100);
+      await agent.stop();
+      await node.actor("repo", "web").ask({ type: "push", key: "1", sha: "a" });
+    });
+  const takeNumber = () =>
+    change("DELETE FROM durable_inbox RETURNING number, recipient")
+      .find(({ recipient }) => recipient === "rookery.create:build/1")!.number!;
+  await onFile(async () => {});
+  // From a time when the clock was an hour ahead.
+  change(
+    `INSERT INTO durable_inbox (number, recipient, body)
+    VALUES ((unixepoch() + 3600) * 1000000, 'other/1', '')`,
+  );
+  await push();
+  const first = takeNumber();
+  await push();
+  assert.ok(takeNumber() > first);
+  await Deno.remove(folder, { recursive: true });
+});
