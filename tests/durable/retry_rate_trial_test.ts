@@ -197,3 +197,17 @@ for (const isPerKey of [false, true]) {
     shop.kill(node);
   });
 }
+
+Deno.test("a retry gets its turns if each call of the store takes 600 ms", async () => {
+  await using shop = endlessShop();
+  let latencyMs = 0;
+  const policy = { rate: { count: 50, perMs: 1_000 }, requeue: true };
+  const node = await shop.open(policy, slowStore(shop, () => latencyMs));
+  await create(shop, node, ["a fails"]);
+  latencyMs = 300;
+  await shop.sim.advanceAsync(5_000);
+  shop.ran.length = 0;
+  await shop.sim.advanceAsync(40_000);
+  assert(shop.ran.length >= 2, `${shop.ran.length} retries`);
+  shop.kill(node);
+});

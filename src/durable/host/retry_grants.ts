@@ -22,11 +22,15 @@ export function areRetriesFirst(version: number): boolean {
   return Math.imul(version, 0x9e3779b1) < 0;
 }
 
-/** Adds a grant to the ledger for each retry that the rates allow, for at most `page.limit` of each key. */
+/**
+ * Adds a grant to the ledger for each retry that the rates allow, for at most `page.limit` of each key. Its time runs from
+ * `storeMs()`, since the reads of a slow round would use it up.
+ */
 export async function grantRetries(
   store: WorkQueues,
   page: QueuePage,
   ledger: QueueLedger,
+  storeMs: () => number,
 ): Promise<void> {
   const hasRoom = (key: string): boolean =>
     ledger.rateRoom() > 0 && ledger.rateRoom(key.slice(RETRY_KEY.length)) > 0;
@@ -43,7 +47,7 @@ export async function grantRetries(
         work,
         key: key.slice(RETRY_KEY.length),
         lease: holder,
-        retryUntilMs: page.nowMs + GRANT_MS,
+        retryUntilMs: Math.floor(storeMs()) + GRANT_MS,
       });
     }
     if (found.length < page.limit) return;
