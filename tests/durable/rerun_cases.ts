@@ -7,7 +7,7 @@
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
 import { fromHandlers } from "rookery";
-import { fromSteps, type WorkPolicy } from "rookery/durable";
+import { fromSteps, refTo, type WorkPolicy } from "rookery/durable";
 import { createMachine } from "xstate";
 import type { Cluster } from "../postpone/cluster.ts";
 
@@ -302,6 +302,17 @@ cases["a workflow that omits a slow step after a crash is reported"] = async (
   assert.equal(await it.outcome(), "too late");
   assert.match(it.warnings, /returns without calling "charge"/);
 };
+
+cases["the node reports a creation that a refusal drops after the last step"] =
+  async (it) => {
+    await it.start("handler", async ({ step, enqueue, refuse }) => {
+      await step("charge", it.work("charge"));
+      enqueue.create(refTo("job", "refund"));
+      return refuse("closed");
+    });
+    assert.match(await it.outcome(), /^refused: /);
+    assert.match(it.warnings, /drops its enqueue.create/);
+  };
 
 cases["a workflow whose result only looks like a refusal isn't parked"] =
   async (it) => {
