@@ -37,6 +37,8 @@ testRushes({
       { ...plain, kind: "durable", keys },
       { ...plain, kind: "durable", keys, factor: 5, hasIds: true },
     ]),
+    // Most of these asks wait at their sender.
+    { ...plain, kind: "durable", keys: 5_000, stepMs: 2 },
     { ...plain, kind: "saved", keys: 1_000 },
     { ...plain, kind: "saved", keys: 3_000 },
     { ...plain, kind: "memory", keys: 1_000 },

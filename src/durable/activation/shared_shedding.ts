@@ -25,6 +25,9 @@ const HOT_SHARE = 1 / 3;
  */
 const FLOOD_SHARE = 3 / 4;
 
+/** A line this long may be far longer than it looks, since a sender has only 512 deliveries under way and holds back the rest. */
+const CAPPED_LENGTH = 448;
+
 /** An actor that waits for its turn. */
 interface Waiting {
   readonly id: string;
@@ -76,7 +79,7 @@ export class SharedShedding {
     for (const { id, items } of actors) {
       if (loads.isShared(id)) line.push(...items.filter(isOpen));
     }
-    shared.floodShare = FLOOD_SHARE;
+    shared.floodShare = line.length < CAPPED_LENGTH ? FLOOD_SHARE : 0;
     for (const item of shared.shed(line, deadlineOf, wallMs)) {
       item.shedBy = shared;
     }
