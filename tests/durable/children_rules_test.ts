@@ -605,7 +605,8 @@ Deno.test("the 501st child ends its step, also where a machine would handle the 
       fleet.sim.settle(node.actor(type, "1").create()),
       /can have 500 durable children/,
     );
-    assert.equal(count, 501);
+    // A first step that fails is repeated once, after the node has read that no creation waits.
+    assert.equal(count, 2 * 501);
   }
 });
 
