@@ -255,6 +255,7 @@ function limiterOf(_: Cluster, effects: number[][]) {
     effects[event.key]![sold] = event.n;
     return { sold: sold + 1, left: left - 1 };
   });
+  const answer = (reply as any)(() => 0);
   return createMachine({
     context: { sold: 0, left: 50 },
     initial: "second",
@@ -265,10 +266,10 @@ function limiterOf(_: Cluster, effects: number[][]) {
       },
     },
     on: {
-      look: { actions: reply(() => 0) },
+      look: { actions: answer },
       limited: [{
         guard: ({ context }: any) => context.left > 0,
-        actions: [sell, reply(() => 0)],
+        actions: [sell, answer],
       }, postpone],
     },
   } as any);
