@@ -22,38 +22,44 @@ const browser = openBrowser();
 
 const names = Array.from({ length: 24 }, (_, at) => `processing${at}`);
 
-const line = createMachine({
-  initial: names[0]!,
-  states: Object.fromEntries(names.map((name, at) => [name, {
-    on: {
-      next: [
-        { guard: "isStuck", target: name, reenter: true },
-        { target: names[(at + 1) % names.length]! },
-      ],
-    },
-  }])),
-});
-
-const fan = createMachine({
-  type: "parallel",
-  on: { message: { actions: "forward" } },
-  states: {
-    motor: {
-      initial: "running",
-      states: {
-        running: { on: { stop: "stopped" } },
-        stopped: { entry: "brake" },
+const line = createMachine(
+  {
+    initial: names[0]!,
+    states: Object.fromEntries(names.map((name, at) => [name, {
+      on: {
+        next: [
+          { guard: "isStuck", target: name, reenter: true },
+          { target: names[(at + 1) % names.length]! },
+        ],
       },
-    },
-    light: {
-      initial: "lit",
-      states: {
-        lit: { on: { stop: "dark" } },
-        dark: { entry: emit({ type: "off" }) },
+    }])),
+  },
+  { guards: { isStuck: () => false } },
+);
+
+const fan = createMachine(
+  {
+    type: "parallel",
+    on: { message: { actions: "forward" } },
+    states: {
+      motor: {
+        initial: "running",
+        states: {
+          running: { on: { stop: "stopped" } },
+          stopped: { entry: "brake" },
+        },
+      },
+      light: {
+        initial: "lit",
+        states: {
+          lit: { on: { stop: "dark" } },
+          dark: { entry: emit({ type: "off" }) },
+        },
       },
     },
   },
-});
+  { actions: { forward() {}, brake() {} } },
+);
 
 Deno.test({ name: "charts on a laptop", ignore }, async (test) => {
   await using program = new Program({

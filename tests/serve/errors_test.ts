@@ -235,7 +235,8 @@ Deno.test("host and spawn refuse such a Zod schema, and leave none of its promis
   await assert.rejects(world.settle(node.actor("till").ask(deposit)), {
     message,
   });
-  assert.equal(zod.runs, 2);
+  // A durable actor repeats a first step that fails, once it has read that no creation waits.
+  assert.equal(zod.runs, 3);
 });
 
 Deno.test("Zod's transforms and messages apply in serve and in spawn", async () => {
