@@ -59,7 +59,7 @@ function setUp(keys = ["a"]) {
     await clock.advanceAsync(1);
     return [pauseMs, ...log];
   };
-  return { state, given, store, queue, round, log };
+  return { state, given, store, queue, round, log, clock };
 }
 
 Deno.test("work starts once its grant is written, and not if another process has won the round", async () => {
@@ -83,6 +83,26 @@ Deno.test("after a lost round, one that frees places only does that, and the nex
   await round();
   given.isLosing = false;
   assert.deepEqual(await round(), [0, "write"]);
+});
+
+Deno.test("for a second after a lost round, the next may wait as long as that took, up to 3 ms, unless all work has ended", async () => {
+  async function waits(lostMs: number, laterMs: number, concurrency = 2) {
+    const { state, given, store, queue, round, clock } = setUp();
+    Object.assign(state, { runningByLease: new Map() });
+    queue.setPolicy({ concurrency });
+    const read = store.readQueue;
+    store.readQueue = () => clock.advanceAsync(lostMs).then(read);
+    given.isLosing = true;
+    await round();
+    given.isLosing = false;
+    await round();
+    await clock.advanceAsync(laterMs);
+    return [queue.countEnd(), queue.countEnd()];
+  }
+  assert.deepEqual(await waits(1, 0), [1, 0]);
+  assert.deepEqual(await waits(50, 0), [3, 0]);
+  assert.deepEqual(await waits(1, 1_000), [0, 0]);
+  assert.deepEqual(await waits(1, 0, 3), [0, 0], "with room to spare");
 });
 
 Deno.test("the work of an actor that another process holds is only offered to it", async () => {

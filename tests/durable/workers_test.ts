@@ -99,18 +99,19 @@ Deno.test("a share grows by what the slots and versions of other nodes leave", (
   assert.equal(shareOf("q", {}, [{}] as never), Infinity);
 });
 
-test("replicas that share a limit on a slow store keep to it, with less than a write of the ledger for each job", async (pool) => {
-  let writes = 0, running = 0, peak = 0, left = 150;
+test("replicas that share a limit on a slow store keep to it, with few rounds and conflicts", async (pool) => {
+  let reads = 0, writes = 0, losses = 0, running = 0, peak = 0, left = 150;
   pool.store = intercepted(pool.store, async (call, method) => {
     await pool.sleep(2 * pool.world.random.next());
     const answer = await call();
-    if (method === "writeLedger" && answer) writes++;
+    if (method === "readQueue") reads++;
+    if (method === "writeLedger") answer ? writes++ : losses++;
     return answer;
   });
   const gate = Promise.withResolvers<void>();
   const run = fromPromise(async () => {
     peak = Math.max(peak, ++running);
-    await gate.promise.then(() => pool.sleep(10));
+    await gate.promise.then(() => pool.sleep(10 + pool.world.random.next()));
     running--;
     left--;
   });
@@ -129,12 +130,13 @@ test("replicas that share a limit on a slow store keep to it, with less than a w
   );
   await pool.sleep(1_000);
   const startMs = pool.world.clock.nowMs();
-  writes = 0;
+  reads = writes = losses = 0;
   gate.resolve();
   await until(pool, () => left === 0);
   const tookMs = pool.world.clock.nowMs() - startMs;
   assert.equal(peak, 9);
-  assert.ok(writes < 120 && tookMs < 450, `${writes} writes in ${tookMs} ms`);
+  assert.ok(writes < 75 && tookMs < 450, `${writes} writes in ${tookMs} ms`);
+  assert.ok(reads < 100 && losses < 25, `${reads} rounds, ${losses} lost`);
 });
 
 /** Hosts jobs of a second each. `starts` gets the node of each run. */
