@@ -8,7 +8,7 @@ import { isObject } from "../wire/patch.ts";
 import { REQUEST } from "../xstate/requests.ts";
 import type { Pair } from "./nan_fields.ts";
 
-/** Limit of the values that are copied before an ordinary step, the outer ones first. */
+/** Limit of the values that are copied before every step, the outer ones first. */
 export const NOTED_MAX = 32;
 
 /** Records with more fields than that. Even counting their fields would slow each step. */
@@ -21,15 +21,17 @@ const lookupGetter: (key: string) => unknown = Reflect.get(
 );
 
 export class ContextNotes {
-  /** By object. `was` is its copy. */
-  readonly pairs = new Map<unknown, Pair>();
+  /** `was` is the copy. The first is that of the context itself. An object that has several places is copied for each. */
+  readonly pairs: Pair[] = [];
   /** How many values it has copied. */
   size = 0;
+  /** Whether it has had no room for some object. */
+  isPartial = false;
 
-  /** Leaves out the objects that would exceed `room` values. */
+  /** Leaves out the objects that would exceed `room` values, which also ends a cycle. */
   constructor(context: unknown, room: number) {
     this.#add(context, room);
-    for (const pair of this.pairs.values()) {
+    for (const pair of this.pairs) {
       const { was } = pair;
       if (Array.isArray(was) || was instanceof Map) {
         for (const item of was.values()) this.#add(item, room, pair);
@@ -40,12 +42,8 @@ export class ContextNotes {
     }
   }
 
-  get hasChanges(): boolean {
-    return this.pairs.values().some(isChanged);
-  }
-
   undo(): void {
-    for (const { was, is } of this.pairs.values().filter(isChanged)) {
+    for (const { was, is } of this.pairs.filter(isChanged)) {
       if (is instanceof Map) {
         is.clear();
         for (const [key, item] of was as typeof is) is.set(key, item);
@@ -61,21 +59,26 @@ export class ContextNotes {
   }
 
   #add(is: unknown, room: number, parent?: Pair, key?: string): void {
-    if (!isObject(is) || this.pairs.has(is)) return;
+    if (!isObject(is)) return;
     let size: number;
     if (Array.isArray(is)) size = is.length;
     else if (is instanceof Map) size = is.size;
     else if (!isPlainObject(is) || REQUEST in is) return;
     else if (room === NOTED_MAX && large.has(is)) size = Infinity;
     else if ((size = Object.keys(is).length) > NOTED_MAX) large.add(is);
-    if (this.size + size > room) return;
-    if (isPlainObject(is) && hasGetter(is)) return;
+    if (this.size + size > room) return void (this.isPartial = true);
+    // Searching all of a large context for getters would take longer than copying it.
+    if (this.size < NOTED_MAX && isPlainObject(is) && hasGetter(is)) return;
     this.size += size;
-    this.pairs.set(is, { was: copyOf(is), is, parent, key });
+    try {
+      this.pairs.push({ was: copyOf(is), is, parent, key });
+    } catch {
+      // A getter has thrown. The error surfaces if its field is stored or read.
+    }
   }
 }
 
-/** A copy would run it, which may be slow or throw. */
+/** A copy would run it at each step, which may be slow. */
 function hasGetter(record: object): boolean {
   for (const key in record) {
     if (lookupGetter.call(record, key)) return true;

@@ -1,7 +1,8 @@
 /**
  * Fails the step of a machine that makes a `NaN` from a field which its event or context lacks.
  *
- * An ordinary step pays for a comparison of what it has replaced. Only one with a new `NaN` is repeated, in `watched_run.ts`.
+ * An ordinary step pays for a copy that `copy_limits.ts` keeps small, and for a comparison of what it has replaced.
+ * Only one with a new `NaN` is repeated, in `watched_run.ts`.
  * The check is the first of the effects that XState defers to the end of a step, so no child starts and no event leaves.
  *
  * @module
@@ -13,24 +14,16 @@ import { withLimit } from "../xstate/microsteps.ts";
 import type { Action, AnyEvent, Ref } from "../xstate/private_types.ts";
 import { noteRefusal } from "../xstate/reply_hooks.ts";
 import { stepping } from "../xstate/stray_promises.ts";
-import { ContextNotes, NOTED_MAX } from "./context_notes.ts";
+import type { CopyLimit } from "./copy_limits.ts";
 import { lackingPaths, restoredMachines } from "./missing_fields.ts";
 import {
   findNaN,
   findSentNaN,
   type Found,
   missingFieldError,
+  type Pair,
 } from "./nan_fields.ts";
 import { muted, type Repeatable, type WatchedRun } from "./watched_run.ts";
-
-/** How many values of large contexts an actor copies between two saves or commits, which encode all values anyway. */
-const CREDIT = 100_000;
-
-/** After so many untouched values, the steps for a type of event count as pure. Only the outer values are copied for those. */
-const PURE_AFTER = 2_000;
-
-/** Limit of the types that an actor keeps that count for, since callers can make up types. */
-const TYPES_MAX = 256;
 
 /**
  * For an actor in memory, which any other error would end. A refusal undoes the step instead.
@@ -59,48 +52,33 @@ export function refuseNaN(self: Ref, event: AnyEvent): void {
 /** For a saved or durable actor. It also finds a `NaN` in a change in place, or in what a step passes on. */
 export class NaNCheck {
   readonly #fail: (error: TypeError) => never;
-  #credit = CREDIT;
-  /** By machine and type of event: how many values its steps have had, and left as they were. */
-  #untouched: Map<string, number> | undefined;
+  readonly #limit: CopyLimit | undefined;
   #sent: Found | undefined;
 
-  constructor(fail: (error: TypeError) => never) {
+  /** Without a `limit`, it copies nothing. */
+  constructor(limit: CopyLimit | undefined, fail: (error: TypeError) => never) {
+    this.#limit = limit;
     this.#fail = fail;
   }
 
   beforeStep(self: Ref, event: AnyEvent): void {
     if (!isStatechart(self)) return;
     const before = self._snapshot;
-    const kind = self._parent ? `${self.id} ${event.type}` : event.type;
-    const untouched = this.#untouched?.get(kind) ?? 0;
-    const room = untouched >= PURE_AFTER ? 0 : this.#credit;
     const notes = hasFrozenContexts(self)
       ? undefined
-      : new ContextNotes(before.context, Math.max(room, NOTED_MAX));
+      : this.#limit?.copy(before.context, event.type);
     this.#sent = undefined;
     self._deferred.push(() => {
-      const error = errorOf(self, before, event, notes, this.#sent);
-      if (error) {
-        notes?.undo();
-        this.#fail(error);
-      }
-      if (!notes || notes.size <= NOTED_MAX) return;
-      this.#credit -= notes.size;
-      // An event that the machine has ignored shows nothing.
-      if (self._snapshot === before) return;
-      const counts = this.#untouched ??= new Map();
-      const count = notes.hasChanges ? -Infinity : untouched + notes.size;
-      if (counts.size < TYPES_MAX) counts.set(kind, count);
+      const error = errorOf(self, before, event, this.#sent, notes?.pairs);
+      if (!error) return;
+      notes?.undo();
+      this.#fail(error);
     });
   }
 
   /** Takes each of XState's own actions. */
   executing(action: Action): void {
     this.#sent ??= findSentNaN(sentBy(action));
-  }
-
-  stored(): void {
-    this.#credit = CREDIT;
   }
 }
 
@@ -118,32 +96,30 @@ function errorOf(
   self: Ref,
   before: Ref["_snapshot"],
   event: AnyEvent,
-  notes: ContextNotes | undefined,
   sent: Found | undefined,
+  copies: readonly Pair[] = [],
 ): TypeError | undefined {
-  const was = notes?.pairs.get(before.context)?.was ?? before.context;
-  const pairs = [{ was, is: self._snapshot.context }];
-  if (notes) { for (const pair of notes.pairs.values()) pairs.push(pair); }
-  const found = findNaN(pairs) ?? sent;
+  const was = copies[0]?.was ?? before.context;
+  const pairs: Pair[] = [{ was, is: self._snapshot.context }];
+  const found = findNaN(pairs.concat(copies)) ?? sent;
   return found &&
-    missingFieldError(repeatable(self, before, event, notes), found);
+    missingFieldError(repeatable(self, before, event, copies), found);
 }
 
 function repeatable(
   self: Ref,
   before: Ref["_snapshot"],
   event: AnyEvent,
-  notes?: ContextNotes,
+  copies: readonly Pair[] = [],
 ): Repeatable {
   const { machine, context } = before as unknown as AnyMachineSnapshot;
-  const former = (part: unknown): object | undefined =>
-    notes?.pairs.get(part)?.was as object | undefined;
+  const former = new Map(copies.map(({ was, is }) => [is, was as object]));
   return {
     context,
     event,
     former,
     lacking: restoredMachines.has(self)
-      ? lackingPaths(machine, former(context) ?? context)
+      ? lackingPaths(machine, former.get(context) ?? context)
       : [],
     take: (context, event, run) =>
       rehearse(self, { ...before, context }, event as AnyEvent, run),

@@ -21,8 +21,8 @@ const probed = /^(then|toJSON|_+\w+|@@.*)$/;
 export interface Repeatable {
   readonly context: unknown;
   readonly event: object;
-  /** Returns the fields that an object had before the step, if that may have changed it in place. */
-  former?(part: object): object | undefined;
+  /** What the objects were before the step, which may have changed them in place. */
+  readonly former?: ReadonlyMap<unknown, object>;
   /** The fields that new actors have, and this one lacks. The step may read them from a copy of its own, which notes nothing. */
   readonly lacking?: readonly string[];
   /** Returns the next context. It adds the events and inputs that it passes on to `run.sent`. */
@@ -33,8 +33,8 @@ export interface Repeatable {
  * Returns the missing fields that explain a step's `NaN`, such as `event.cents`. `written` has the field that holds the
  * `NaN`, if that was missing.
  *
- * Reading an optional field doesn't count if the `NaN` stays with that field, and goes with other values of the existing
- * ones, as that of `0 / 0` does.
+ * Reading an optional field doesn't count if the `NaN` stays with that field, and the same reads give none with other
+ * numbers. That holds for `0 / 0`, but arithmetic on `undefined` gives `NaN` with any numbers.
  */
 export function missingCauses(
   step: Repeatable,
@@ -47,10 +47,14 @@ export function missingCauses(
   if (suspects.length === 0) return [];
   const staysWith = (supplied: readonly string[]): boolean =>
     new WatchedRun(step, supplied).makesNaN();
-  if (
-    staysWith(suspects) &&
-    (seen.length === 0 || !new WatchedRun(step, [], true).makesNaN())
-  ) return [];
+  const goesWithOtherNumbers = (): boolean => {
+    const varied = new WatchedRun(step, [], true);
+    return !varied.makesNaN() &&
+      [...read].every((path) => varied.missing.has(path));
+  };
+  if (staysWith(suspects) && (seen.length === 0 || goesWithOtherNumbers())) {
+    return [];
+  }
   const named = suspects.slice(0, SUSPECTS_MAX);
   const cause = named.find((path) => !staysWith([path]));
   return cause === undefined ? named : [cause];
@@ -113,7 +117,7 @@ export class WatchedRun {
       }
       if (!isObject(value)) return value;
       if (copies.has(value)) return copies.get(value);
-      const source = this.#step.former?.(value) ?? value;
+      const source = this.#step.former?.get(value) ?? value;
       const keep = <Copy>(copy: Copy): Copy => (copies.set(value, copy), copy);
       const items = `${path}[]`;
       if (Array.isArray(source)) {

@@ -78,6 +78,17 @@ export const computations: Record<string, [unknown, RegExp | object]> = {
     totalOf((_, { size, amount }) => prices[size] * amount),
     /lacks event\.size\./,
   ],
+  "from a lookup that other numbers would skip": [
+    totalOf(({ total }, event) => total === 9 ? +prices[event.size] : 0),
+    /lacks event\.size\./,
+  ],
+  "from equal bounds beside an optional field, with advice for that case": [
+    assign(({ context: { total: min }, event }: any) => {
+      const { amount: value, unit = "%" } = event, max = min;
+      return { unit, total: (value - value) / (max - min) };
+    }),
+    /lacks event\.unit\..* such as 0 \/ 0, test for that case, and store null/,
+  ],
   "from two missing fields": [
     totalOf((context, event) => {
       // Libraries read such fields of any object.
@@ -197,11 +208,22 @@ export const player = (stats: object): any =>
     },
   });
 
-/** Its last item lacks `sold`. */
+/** Its last item lacks `sold`. A sale of an item that it doesn't have changes nothing. */
 export const stock = (): any =>
   createMachine({
     context: () => ({
-      items: [...Array.from({ length: 299 }, () => ({ sold: 0 })), {}],
+      items: Array.from(
+        { length: 300 },
+        (_, at) => at < 299 ? { sold: 0 } : {},
+      ),
+      rooms: new Map([["cellar", { rent: 0, mean: NaN }]]),
     }),
-    on: { set, sell: inPlace(({ items }, { at }) => items[at].sold++) },
+    on: {
+      set,
+      sell: inPlace(({ items }, { at }) => items[at] && items[at].sold++),
+      average: inPlace(({ items }, { at }) => items[at].sold /= 0),
+      rent: inPlace(({ rooms }, { cents }) => {
+        Object.assign(rooms.get("cellar"), { mean: 1 }).rent += cents;
+      }),
+    },
   });

@@ -147,3 +147,27 @@ export function statechartOf(release: Release): unknown {
     },
   });
 }
+
+/**
+ * Only the last of its many rows counts, in place. An event with `isProbe` changes nothing, so that the steps look pure, and
+ * one without an amount must fail.
+ */
+export function ledgerOf({ field }: Release): unknown {
+  const book = assign(({ context, event }: any) => {
+    if (!event.isProbe) context.rows.at(-1).sum += event[field];
+    return {};
+  });
+  return createMachine({
+    context: () => ({
+      rows: Array.from({ length: 400 }, () => ({ sum: INITIAL })),
+    }),
+    on: {
+      book: {
+        actions: [
+          book,
+          (reply as any)(({ context }: any) => context.rows.at(-1).sum),
+        ],
+      },
+    },
+  } as any);
+}

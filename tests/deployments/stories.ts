@@ -293,6 +293,29 @@ export const stories: Record<string, readonly Deployment[]> = {
       assert.deepEqual((await actor.context()).items[299], {});
     }],
   ],
+  "and after many events of its type that have changed nothing": [
+    [stock(), {}, async (actor) => {
+      if (actor.kind === "memory") return;
+      for (let n = 0; n < 12; n++) await actor.ask("sell", { at: -1 });
+      await assert.rejects(
+        actor.ask("sell", { at: 299 }),
+        /missing field context\.items\[\]\.sold/,
+      );
+      const { items } = await actor.context();
+      assert.deepEqual(items[299], {});
+    }],
+  ],
+  "and in a large context whose step ends another NaN, but 0 / 0 stays allowed there":
+    [[stock(), {}, async (actor) => {
+      if (actor.kind === "memory") return;
+      await visit(actor);
+      await isRefused("rent", /rent into NaN.* lacks event\.cents/)(actor);
+      await actor.ask("average", { at: 200 });
+      await isRefused("rent", /rent into NaN.* lacks event\.cents/)(actor);
+      const { items, rooms } = await actor.context();
+      assert.deepEqual(items[200], { sold: NaN });
+      assert.deepEqual(rooms.get("cellar"), { rent: 0, mean: NaN });
+    }]],
   "a step fails if its NaN comes from a missing field, and only then": [
     [shop, {}, async (actor) => {
       if (actor.kind === "memory") return;

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { reply } from "rookery";
 import { assign, createMachine } from "xstate";
 import { saved, SavingNodes } from "../keyed/saved/nodes.ts";
+import { stock } from "./computations.ts";
 import { stories } from "./stories.ts";
 
 const kinds = {
@@ -96,15 +97,133 @@ Deno.test("host refuses a migrate without a version, and a later major version w
         /migrate: takes no version/,
       );
     }
-    for (const version of ["2", "2.0", "v3", "10.1", "999"]) {
+    for (const version of [
+      "2",
+      "2.0",
+      "v3",
+      "10.1",
+      "999",
+      "V2",
+      "2-beta",
+      "3rc1",
+      "4+17",
+    ]) {
       await assert.rejects(host(version), /migrate: is needed for version/);
     }
   }
-  const others = ["0.9", "1.2", "1000", "2027-01-09", "9f3c2ab", "4410273"];
+  const others = [
+    "0.9",
+    "1.2",
+    "1000",
+    "2027-01-09",
+    "9f3c2ab",
+    "4410273",
+    "1-beta",
+    "V1",
+    "27-01-09",
+    "12e4abc",
+  ];
   const node: any = await all.saving(createMachine({}));
   for (const [n, version] of others.entries()) {
     node.host(`other${n}`, createMachine({ version }));
   }
+});
+
+Deno.test("a NaN in a large context fails only its own event of a batch", async () => {
+  for (const own of [kinds.durable, kinds.saved]) {
+    await using all = new SavingNodes();
+    const node = await all.saving(stock(), own),
+      ann = node.actor("room", "ann");
+    const asks = [1, 1, 299, 1, 299, 2].map((at) =>
+      ann.ask({ type: "sell", at })
+    );
+    const ends = await all.settle(Promise.allSettled(asks));
+    assert.deepEqual(
+      ends.map((end: any) => /missing field/.test(end.reason?.message)),
+      [false, false, true, false, true, false],
+    );
+    const { items } = await all.contextOf(node, "ann");
+    assert.deepEqual([items[1].sold, items[2].sold, items[299]], [3, 1, {}]);
+  }
+});
+
+Deno.test("a timer fails if it makes a NaN in place in a large context, and stores nothing", async () => {
+  await using all = new SavingNodes();
+  const age = assign(({ context }: any) => {
+    for (const item of context.items) item.days++;
+    return {};
+  });
+  const items = [...Array.from({ length: 99 }, () => ({ days: 0 })), {}];
+  const states = {
+    new: { after: { 100: { target: "old", actions: age } } },
+    old: {},
+  };
+  const shelf = createMachine(
+    {
+      context: () => ({ items: structuredClone(items) }),
+      initial: "new",
+      states,
+    } as any,
+  );
+  const node = await all.saving(shelf, kinds.durable);
+  await all.settle(node.actor("room", "ann").create());
+  await all.pass(500);
+  assert.deepEqual(await all.storedOf("ann"), { items });
+  const { state } = await all.store.load("room/ann");
+  assert.match(state, /missing field context\.items\[\]\.days/);
+});
+
+/** Its context has 60,000 values, and only an event with `at` changes it. `seen` counts the steps, and the reads of an item. */
+function warehouse(seen: { steps: number; reads: number }): any {
+  const last = {
+    get id() {
+      return seen.reads++, 0;
+    },
+  };
+  const actions = [
+    assign(({ context, event }: any) => {
+      seen.steps++;
+      if (event.at) context.items[event.at].sold += event.count;
+      return {};
+    }),
+    (reply as any)(() => seen.reads),
+  ];
+  return createMachine({
+    context: () => ({
+      sizes: Array(60_000).fill(0),
+      items: [last, { sold: 0 }],
+    }),
+    on: { sell: { actions }, return: { actions } },
+  } as any);
+}
+
+Deno.test("a saved actor copies a large context only at a rate, for each type of event", async () => {
+  await using all = new SavingNodes();
+  const seen = { steps: 0, reads: 0 };
+  const node = await all.saving(warehouse(seen), {
+    store: { everyMs: 60_000 },
+  });
+  const ask = (type: string, at?: number) => all.ask(node, "ann", { type, at });
+  for (let n = 0; n < 3; n++) await ask("sell");
+  assert.equal(await ask("sell"), await ask("sell"));
+  await assert.rejects(ask("return", 1), /lacks event\.count/);
+  await all.pass(5_000);
+  await assert.rejects(ask("sell", 1), /lacks event\.count/);
+});
+
+Deno.test("a durable actor with a large context repeats only the turn that brings a NaN", async () => {
+  await using all = new SavingNodes();
+  const seen = { steps: 0, reads: 0 };
+  const node = await all.saving(warehouse(seen), kinds.durable);
+  const stepsOf = async (fields: object): Promise<number> => {
+    seen.steps = 0;
+    await all.ask(node, "ann", { type: "sell", ...fields });
+    return seen.steps;
+  };
+  await stepsOf({});
+  assert.equal(await stepsOf({ at: 1, count: 1 }), 1);
+  assert.ok(await stepsOf({ at: 1, count: NaN }) > 1);
+  assert.equal(await stepsOf({ at: 1, count: 1 }), 1);
 });
 
 Deno.test("the search for NaN ends in a cycle", async () => {

@@ -2,6 +2,7 @@
  * Rolls random releases forward and back under traffic and outages. The model is a set of events for each counter: a counter has
  * each acknowledged event once, and no refused one. Each event adds another power of two, so a value shows its events.
  * An event with another release's field must be refused, and so must a release that lacks a proper `migrate`.
+ * The ledger is one more counter, far down a large context.
  * `side_actors.ts` has the models of creations and timers.
  *
  * @module
@@ -13,6 +14,7 @@ import { scenario } from "../support/sim_scenario.ts";
 import {
   handlersOf,
   INITIAL,
+  ledgerOf,
   nameOf,
   optionsOf,
   type Release,
@@ -60,6 +62,7 @@ async function trial(seed: number, isSaved: boolean): Promise<void> {
       };
     const node: any = await all.saving(machine, options);
     side.host(node, release);
+    node.host("ledger", ledgerOf(release), isSaved ? saved : {});
     const careless = [(stored: any) => stored];
     for (
       const migrate of release.major > 1 ? [...careless, undefined] : careless
@@ -74,9 +77,12 @@ async function trial(seed: number, isSaved: boolean): Promise<void> {
   };
   const hosts = [await start(releases[0]!), await start(releases[0]!)];
   const calls: Promise<unknown>[] = [], checks: (() => void)[] = [];
-  const call = (): void => {
-    const { node, release } = pick(hosts), key = pick(keys);
-    const [n, type] = pick([...release.events]), counter = counterOf(key, n);
+  const call = (isLedger: boolean): void => {
+    const { node, release } = pick(hosts),
+      key = isLedger ? "ledger" : pick(keys);
+    const [n, type] = isLedger ? [0, "book"] : pick([...release.events]);
+    const counter = counterOf(key, n);
+    const actor = node.actor(isLedger ? "ledger" : "room", key);
     const amount = counter.sent + 1, before = counter.acknowledged;
     if (amount === INITIAL) return;
     counter.sent += amount;
@@ -92,13 +98,16 @@ async function trial(seed: number, isSaved: boolean): Promise<void> {
     };
     // An open tab may be from any release.
     const { field } = below(4) === 0 ? pick(releases) : release;
-    const asked = node.actor("room", key).ask({ type, [field]: amount });
-    calls.push(asked.then(answered, failed));
+    for (let left = isLedger ? 3 : 0; left > 0; left--) {
+      calls.push(Promise.allSettled([actor.ask({ type, isProbe: true })]));
+    }
+    calls.push(actor.ask({ type, [field]: amount }).then(answered, failed));
   };
   const traffic = async (): Promise<void> => {
     calls.push(side.call(hosts[0]!.node, releases));
+    call(true);
     for (let n = 0; n < 6; n++) {
-      call();
+      call(false);
       await all.pass(below(400));
     }
   };
@@ -138,6 +147,14 @@ async function trial(seed: number, isSaved: boolean): Promise<void> {
       if (child) assert.equal(child[nameOf(n, 1)], value);
     }
   }
+  const probe = node.actor("ledger", "ledger").ask({
+    type: "book",
+    isProbe: true,
+  });
+  counterOf("ledger", 0).check(
+    "At the end, the ledger",
+    await all.settle(probe),
+  );
   await side.check(node);
   assert.ok(counters.values().some(({ acknowledged }) => acknowledged > 0));
 }
