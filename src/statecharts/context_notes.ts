@@ -28,7 +28,7 @@ export class ContextNotes {
   /** Whether it has had no room for some object. */
   isPartial = false;
 
-  /** Leaves out the objects that would exceed `room` values, which also ends a cycle. */
+  /** Leaves out the objects that would exceed `room` values. */
   constructor(context: unknown, room: number) {
     this.#add(context, room);
     for (const pair of this.pairs) {
@@ -40,6 +40,10 @@ export class ContextNotes {
         for (const key in fields) this.#add(fields[key], room, pair, key);
       }
     }
+  }
+
+  get hasChanges(): boolean {
+    return this.pairs.some(isChanged);
   }
 
   undo(): void {
@@ -60,6 +64,7 @@ export class ContextNotes {
 
   #add(is: unknown, room: number, parent?: Pair, key?: string): void {
     if (!isObject(is)) return;
+    for (let up = parent; up; up = up.parent) if (up.is === is) return;
     let size: number;
     if (Array.isArray(is)) size = is.length;
     else if (is instanceof Map) size = is.size;

@@ -1,7 +1,13 @@
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
 import { reply } from "rookery";
-import { assign, createMachine } from "xstate";
+import {
+  assign,
+  createMachine,
+  enqueueActions,
+  fromCallback,
+  fromPromise,
+} from "xstate";
 import { saved, SavingNodes } from "../keyed/saved/nodes.ts";
 import { stock } from "./computations.ts";
 import { stories } from "./stories.ts";
@@ -189,10 +195,7 @@ function warehouse(seen: { steps: number; reads: number }): any {
     (reply as any)(() => seen.reads),
   ];
   return createMachine({
-    context: () => ({
-      sizes: Array(60_000).fill(0),
-      items: [last, { sold: 0 }],
-    }),
+    context: () => ({ items: [last, { sold: 0 }, ...Array(60_000).fill(0)] }),
     on: { sell: { actions }, return: { actions } },
   } as any);
 }
@@ -224,6 +227,77 @@ Deno.test("a durable actor with a large context repeats only the turn that bring
   assert.equal(await stepsOf({ at: 1, count: 1 }), 1);
   assert.ok(await stepsOf({ at: 1, count: NaN }) > 1);
   assert.equal(await stepsOf({ at: 1, count: 1 }), 1);
+});
+
+Deno.test("a repeated turn gets the events of work as they came, although it has changed them in place", async () => {
+  const rows = () => [{ n: 1, mean: NaN }, { n: 2 }, { n: 3 }];
+  const actions = assign(({ event }: any) => {
+    const queue = event.output ?? event.rows;
+    return { current: queue.shift(), queue };
+  });
+  const sources = [
+    fromPromise(() => Promise.resolve(rows())),
+    fromCallback(({ sendBack }) => {
+      const event = { type: "rows", rows: rows(), about: {} };
+      sendBack(Object.assign(event.about, { event }).event);
+    }),
+  ];
+  for (const src of sources) {
+    await using all = new SavingNodes();
+    const importer = createMachine({
+      context: () => ({ sizes: Array(100).fill(0) }),
+      invoke: { src, onDone: { actions } },
+      on: { rows: { actions } },
+    } as any);
+    const node = await all.saving(importer, kinds.durable);
+    await all.settle(node.actor("room", "ann").create());
+    await all.pass(100);
+    const { current, queue } = await all.contextOf(node, "ann");
+    assert.deepEqual([current, ...queue], rows());
+  }
+});
+
+Deno.test("a repeated turn has its actions, events, timers, work and late replies once", async () => {
+  await using all = new SavingNodes();
+  const seen: string[] = [];
+  const note = assign(({ context, event }: any) => ({
+    log: [...context.log, [event.type, NaN]],
+  }));
+  const go = enqueueActions(({ enqueue, event, self }: any) => {
+    enqueue.assign({ owed: () => event.reply });
+    enqueue(() => seen.push("action"));
+    enqueue.sendTo("ear", { type: "heard" });
+    enqueue.sendTo(self, { type: "own" });
+    enqueue.raise({ type: "tick" }, { delay: 50 });
+    enqueue.spawnChild("job", { id: "job" });
+  });
+  const answer = ({ context }: any) => context.owed(context.log.length);
+  const ear = fromCallback(({ receive }) => {
+    seen.push("start");
+    receive(({ type }) => seen.push(type));
+  });
+  const job = fromPromise(() => Promise.resolve(seen.push("job")));
+  const machine = createMachine({
+    context: () => ({ sizes: Array(100).fill(0), log: [] }),
+    invoke: { id: "ear", src: ear },
+    on: {
+      go: { actions: [note, go] },
+      own: { actions: note },
+      "xstate.done.actor.job": { actions: note },
+      tick: { actions: [note, answer] },
+    },
+  } as any, { actors: { job } });
+  const node = await all.saving(machine, kinds.durable);
+  await all.settle(node.actor("room", "ann").create());
+  for (const n of [4, 8]) {
+    assert.equal(await all.ask(node, "ann", { type: "go" }), n);
+  }
+  await all.pass(500);
+  assert.equal((await all.contextOf(node, "ann")).log.length, 8);
+  assert.equal(
+    seen.sort().join(" "),
+    "action action heard heard job job start",
+  );
 });
 
 Deno.test("the search for NaN ends in a cycle", async () => {
