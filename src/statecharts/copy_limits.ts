@@ -19,33 +19,64 @@ const TYPES_MAX = 256;
 /** How a `NaN` ends in a stored text, and what comes before that. */
 const NAN_END = 'NaN"}', NAN_START = '{"$":"number","is":"';
 
+/** `kind` stands for a machine and a type of event. */
 export interface CopyLimit {
-  copy(context: unknown, eventType: string): ContextNotes;
+  copy(context: unknown, kind: string): ContextNotes;
+  /** Takes that copy after its step. */
+  stepped?(notes: ContextNotes, kind: string): void;
+  stored?(): void;
+}
+
+interface Rate {
+  /** When the rate will have covered the copies so far. */
+  coveredAtMs: number;
+  /** Whether a step has made a change in place. */
+  hasChanged: boolean;
 }
 
 /**
- * For a saved actor, which answers before it saves. It copies whole contexts as long as it stays within a rate. Each type
- * of event has its own, so that a frequent one leaves the others checked.
+ * For a saved actor, which answers before it saves. It copies whole contexts as long as it stays within a rate. Each kind
+ * of step has its own, so that a frequent one leaves the others checked. One that changes the context in place starts
+ * afresh with each save, which encodes all values anyway.
  */
 export class CopyRate implements CopyLimit {
   readonly #clock: Clock;
-  /** By type of event: when the rate will have covered the copies so far. */
-  #coveredAtMs: Map<string, number> | undefined;
+  #rates: Map<string, Rate> | undefined;
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  copy(context: unknown, eventType: string): ContextNotes {
+  copy(context: unknown, kind: string): ContextNotes {
     const outer = new ContextNotes(context, NOTED_MAX);
     if (!outer.isPartial) return outer;
-    const times = this.#coveredAtMs ??= new Map(), nowMs = this.#clock.nowMs();
-    const key = times.size < TYPES_MAX || times.has(eventType) ? eventType : "";
-    const fromMs = Math.max(times.get(key) ?? -Infinity, nowMs - SAVED_UP_MS);
+    const rate = this.#rateOf(kind), nowMs = this.#clock.nowMs();
+    const fromMs = Math.max(rate.coveredAtMs, nowMs - SAVED_UP_MS);
     if (fromMs > nowMs) return outer;
     const whole = new ContextNotes(context, COPIED_MAX);
-    times.set(key, fromMs + whole.size / VALUES_PER_MS);
+    rate.coveredAtMs = fromMs + whole.size / VALUES_PER_MS;
     return whole;
+  }
+
+  stepped(notes: ContextNotes, kind: string): void {
+    if (notes.size > NOTED_MAX) {
+      this.#rateOf(kind).hasChanged ||= notes.hasChanges;
+    }
+  }
+
+  stored(): void {
+    for (const rate of this.#rates?.values() ?? []) {
+      if (rate.hasChanged) rate.coveredAtMs = -Infinity;
+    }
+  }
+
+  #rateOf(kind: string): Rate {
+    const rates = this.#rates ??= new Map<string, Rate>();
+    const key = rates.size < TYPES_MAX || rates.has(kind) ? kind : "";
+    const rate = rates.get(key) ??
+      { coveredAtMs: -Infinity, hasChanged: false };
+    rates.set(key, rate);
+    return rate;
   }
 }
 

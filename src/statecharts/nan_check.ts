@@ -64,13 +64,14 @@ export class NaNCheck {
   beforeStep(self: Ref, event: AnyEvent): void {
     if (!isStatechart(self)) return;
     const before = self._snapshot;
+    const kind = self._parent ? `${self.id} ${event.type}` : event.type;
     const notes = hasFrozenContexts(self)
       ? undefined
-      : this.#limit?.copy(before.context, event.type);
+      : this.#limit?.copy(before.context, kind);
     this.#sent = undefined;
     self._deferred.push(() => {
       const error = errorOf(self, before, event, this.#sent, notes?.pairs);
-      if (!error) return;
+      if (!error) return notes && this.#limit!.stepped?.(notes, kind);
       notes?.undo();
       this.#fail(error);
     });
@@ -79,6 +80,10 @@ export class NaNCheck {
   /** Takes each of XState's own actions. */
   executing(action: Action): void {
     this.#sent ??= findSentNaN(sentBy(action));
+  }
+
+  stored(): void {
+    this.#limit?.stored?.();
   }
 }
 

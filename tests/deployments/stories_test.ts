@@ -5,6 +5,7 @@ import {
   assign,
   createMachine,
   enqueueActions,
+  forwardTo,
   fromCallback,
   fromPromise,
 } from "xstate";
@@ -298,6 +299,29 @@ Deno.test("a repeated turn has its actions, events, timers, work and late replie
     seen.sort().join(" "),
     "action action heard heard job job start",
   );
+});
+
+Deno.test("a busy saved actor goes on copying for the events that change it in place, also in a child", async () => {
+  const machines = [
+    (inner: any) => inner,
+    (src: any) =>
+      createMachine({
+        context: () => ({ sizes: Array(60_000).fill(0) }),
+        invoke: { id: "child", src },
+        on: { sell: { actions: forwardTo("child") } },
+      }),
+  ];
+  for (const around of machines) {
+    await using all = new SavingNodes();
+    const node = await all.saving(around(warehouse({ steps: 0, reads: 0 })));
+    const sell = (count?: number) =>
+      all.ask(node, "ann", { type: "sell", at: 1, count });
+    for (let n = 0; n < 3; n++) {
+      await sell(1);
+      await all.pass(1_100);
+    }
+    await assert.rejects(sell(), /lacks event\.count/);
+  }
 });
 
 Deno.test("the search for NaN ends in a cycle", async () => {
