@@ -129,6 +129,7 @@ Deno.test("host refuses a migrate without a version, and a later major version w
     "V1",
     "27-01-09",
     "12e4abc",
+    "9-Jan-2027",
   ];
   const node: any = await all.saving(createMachine({}));
   for (const [n, version] of others.entries()) {
@@ -321,6 +322,31 @@ Deno.test("a busy saved actor goes on copying for the events that change it in p
       await all.pass(1_100);
     }
     await assert.rejects(sell(), /lacks event\.count/);
+  }
+});
+
+Deno.test("a host without migrate refuses a migrated state whose version only begins like its own", async () => {
+  for (const [old, next] of [["2027-Q1", "2027-Q2"], ["1-alpha", "1-beta"]]) {
+    await using all = new SavingNodes();
+    const on = { go: { actions: (reply as any)(() => 1) } };
+    const migrate = (stored: any, version: string) => {
+      if (version !== old) throw new Error(`Unknown version ${version}`);
+      return stored;
+    };
+    const newer = await all.saving(createMachine({ version: next, on }), {
+      ...kinds.durable,
+      migrate,
+    });
+    await all.ask(newer, "ann", { type: "go" });
+    await all.settle(newer.stop());
+    const older = await all.saving(
+      createMachine({ version: old, on }),
+      kinds.durable,
+    );
+    await assert.rejects(
+      all.ask(older, "ann", { type: "go" }),
+      /whose host has the option migrate/,
+    );
   }
 });
 
