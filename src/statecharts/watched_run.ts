@@ -70,6 +70,8 @@ export class WatchedRun {
   /** Whether it changes each number, and lengthens each list, before the step. */
   #varies: boolean;
   readonly #traps = new WeakSet<object>();
+  /** The items of a list share a prototype, and so their shape, which makes copying far faster. */
+  readonly #trapsByPath = new Map<string, object>();
   /** How often the latest copy has `NaN` at each path. */
   #nans = new Map<string, number>();
 
@@ -162,6 +164,8 @@ export class WatchedRun {
   }
 
   #trap(path: string): object {
+    const known = this.#trapsByPath.get(path);
+    if (known) return known;
     const note = (key: string | symbol): void => {
       if (typeof key === "symbol" || key in {} || probed.test(key)) return;
       this.missing.add(`${path}.${key}`);
@@ -173,6 +177,7 @@ export class WatchedRun {
       has: (...given) => (note(given[1]), Reflect.has(...given)),
     });
     this.#traps.add(trap);
+    this.#trapsByPath.set(path, trap);
     return trap;
   }
 }
