@@ -36,6 +36,7 @@ interface SimulatedPool extends Pool {
   store: DurableStore;
   readonly world: Pick<World, "clock" | "random">;
   readonly events: NodeEvent[];
+  readonly sim: ReturnType<typeof simulation>;
 }
 
 function test(name: string, check: (pool: SimulatedPool) => Promise<void>) {
@@ -47,6 +48,7 @@ function test(name: string, check: (pool: SimulatedPool) => Promise<void>) {
       store: new MemoryStore(),
       world: sim.host("10.0.1.1"),
       events: [],
+      sim,
       jobMs: 2_000,
       sleep: (ms) => new Promise((done) => sim.clock.setTimeout(done, ms)),
       async start() {
@@ -137,6 +139,41 @@ test("replicas that share a limit on a slow store keep to it, with few rounds an
   assert.equal(peak, 9);
   assert.ok(writes < 75 && tookMs < 450, `${writes} writes in ${tookMs} ms`);
   assert.ok(reads < 100 && losses < 25, `${reads} rounds, ${losses} lost`);
+});
+
+test("a replica that waits for more of its jobs to end goes on without them, and leaves no timer when it stops", async (pool) => {
+  let isSlow = true, losses = 0;
+  pool.store = intercepted(pool.store, async (call, method) => {
+    if (isSlow) await pool.sleep(2);
+    const answer = await call();
+    if (method === "writeLedger" && !answer) losses++;
+    return answer;
+  });
+  const nodes = [await pool.start(), await pool.start()];
+  const ends = nodes.map((node) => {
+    const own: (() => void)[] = [];
+    const run = fromPromise(() => new Promise<void>((end) => own.push(end)));
+    node.host("job", setup({ actors: { run } }).createMachine(once()), {
+      work: { run: { concurrency: 6 } },
+    });
+    return own;
+  });
+  await pool.sleep(2_000);
+  await createJobs(nodes[0], 40);
+  await pool.sleep(2_000);
+  losses = 0;
+  for (let n = 0; n < 4; n++) {
+    for (const own of ends) own.shift()!();
+    await pool.sleep(100);
+    assert.deepEqual(ends.map(({ length }) => length), [3, 3]);
+  }
+  assert.ok(losses > 0);
+  isSlow = false;
+  await pool.sleep(10);
+  for (const own of ends) own.shift()!();
+  await pool.sleep(1);
+  await Promise.all(nodes.map((node) => node.stop()));
+  assert.equal(pool.sim.clock.timersWaiting, 0);
 });
 
 /** Hosts jobs of a second each. `starts` gets the node of each run. */
