@@ -325,6 +325,18 @@ Deno.test("a busy saved actor goes on copying for the events that change it in p
   }
 });
 
+Deno.test("the copies of a saved parent leave the rate of its child alone", async () => {
+  await using all = new SavingNodes();
+  const node = await all.saving(createMachine({
+    context: () => ({ sizes: Array(60_000).fill(0) }),
+    invoke: { id: "child", src: stock() },
+    on: { sell: { actions: forwardTo("child") } },
+  }));
+  const sell = (at: number) => all.ask(node, "ann", { type: "sell", at });
+  for (let n = 0; n < 2; n++) await sell(-1);
+  await assert.rejects(sell(299), /missing field/);
+});
+
 Deno.test("a host without migrate refuses a migrated state whose version only begins like its own", async () => {
   for (const [old, next] of [["2027-Q1", "2027-Q2"], ["1-alpha", "1-beta"]]) {
     await using all = new SavingNodes();
