@@ -259,6 +259,24 @@ Deno.test("a repeated turn gets the events of work as they came, although it has
   }
 });
 
+Deno.test("a failed step leaves the result of its work as it came", async () => {
+  await using all = new SavingNodes();
+  let steps = 0;
+  const actions = assign(({ event }: any) => {
+    const current = event.output.shift();
+    if (steps++ === 0) throw new Error("Not yet");
+    return { current };
+  });
+  const src = fromPromise(() => Promise.resolve([1, 2]));
+  const importer = createMachine(
+    { invoke: { src, onDone: { actions } } } as any,
+  );
+  const node = await all.saving(importer, kinds.durable);
+  await all.settle(node.actor("room", "ann").create());
+  await all.pass(3_000);
+  assert.deepEqual(await all.contextOf(node, "ann"), { current: 1 });
+});
+
 Deno.test("a repeated turn has its actions, events, timers, work and late replies once", async () => {
   await using all = new SavingNodes();
   const seen: string[] = [];
