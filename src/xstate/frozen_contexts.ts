@@ -55,13 +55,19 @@ export const FREEZE_ADVICE =
 export function explainFrozenWrite(ref: unknown, error: unknown): void {
   const actor = ref as Ref | undefined;
   // Work, such as a promise, gets frozen data from its parent.
-  if (!freezeOf(actor) && !freezeOf(actor?._parent)) return;
+  if (freezeOf(actor) || freezeOf(actor?._parent)) {
+    explainWrite(error, FREEZE_ADVICE);
+  }
+}
+
+/** Adds `advice` to the message of an error, if that is about a write to a frozen object. */
+export function explainWrite(error: unknown, advice: string): void {
   // Reading the descriptor runs no getter of the program.
   const message = error instanceof Error &&
     Object.getOwnPropertyDescriptor(error, "message")?.value;
   if (typeof message !== "string" || !frozenWrite.test(message)) return;
-  if (message.includes(FREEZE_ADVICE)) return;
-  const explained = message + FREEZE_ADVICE, thrown = error as Error;
+  if (message.includes(advice)) return;
+  const explained = message + advice, thrown = error as Error;
   // Consoles print the stack, which starts with the message.
   Reflect.set(thrown, "stack", thrown.stack?.replace(message, () => explained));
   Reflect.set(thrown, "message", explained);

@@ -11,6 +11,7 @@ import type { ActorLogs } from "../logs/actor_logs.ts";
 import type { Pipe } from "../logs/pipe.ts";
 import {
   type AboutFailure,
+  type AboutResult,
   type Entry,
   type Kind,
   StepRecord,
@@ -61,7 +62,7 @@ export class Journal {
     name: string,
     kind: Kind,
     text: string,
-    about: AboutFailure | undefined,
+    about: AboutFailure | AboutResult | undefined,
   ): Promise<number> {
     const at = this.record.add(
       about ? [name, kind, undefined, about] : [name, kind, undefined],

@@ -8,6 +8,7 @@ import { decodeValue } from "../../wire/values/decode.ts";
 import type { References } from "../../wire/values/encode.ts";
 import { encodeEntry } from "../format/logs.ts";
 import { type Result, type Step, triedOf } from "./attempts.ts";
+import { borrowedIn, type Lender } from "./borrowed_parts.ts";
 import { gapsOf } from "./gaps.ts";
 import type { Journal } from "./journal.ts";
 import type { Outcome } from "./record.ts";
@@ -18,6 +19,7 @@ const GAPS_CHARS_MAX = 4_000;
 export interface OutcomeParts {
   readonly journal: Journal;
   readonly references: References;
+  readonly lender: Lender | undefined;
   /** Gets the error that replaces a result which can't be stored. */
   unstorable(error: Error): void;
 }
@@ -29,7 +31,7 @@ export async function storeOutcome(
   parts: OutcomeParts,
 ): Promise<Outcome> {
   if (result.hasFailed) return await storeFailure(step, result, parts);
-  const { name, place } = step, { journal, references } = parts;
+  const { name, place } = step, { journal, references, lender } = parts;
   let text: string, value: unknown;
   try {
     text = encodeEntry(result.value, place, references);
@@ -38,7 +40,9 @@ export async function storeOutcome(
     parts.unstorable(error as Error);
     return await storeFailure(step, { ...result, value: error }, parts);
   }
-  const at = await journal.store(name, "done", text, undefined);
+  const borrowed = lender ? borrowedIn(result.value, lender) : [];
+  const about = borrowed.length > 0 ? { borrowed } : undefined;
+  const at = await journal.store(name, "done", text, about);
   return { name, kind: "done", value, at };
 }
 

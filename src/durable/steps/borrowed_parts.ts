@@ -1,0 +1,44 @@
+/**
+ * The objects of a handler's context that its steps have returned. In a durable actor, the handler gets copies of them, so a
+ * change to one would be lost. The journal notes which parts of a result they are, since a later run can't tell.
+ *
+ * @module
+ */
+import type { RunStep } from "../../api/durable_steps.ts";
+import { isObject } from "../../wire/patch.ts";
+import { objectsIn, objectsWhere } from "../../wire/values/parts.ts";
+import type { StepRecord } from "./record.ts";
+
+/** The handler whose steps run. */
+export interface Lender {
+  readonly context: object;
+  /** Called before the handler gets this copy of a part of its context from that step. */
+  borrowed(step: string, copy: object): void;
+}
+
+/** The positions of `objectsWhere` at which a result has objects of the context. */
+export function borrowedIn(result: unknown, { context }: Lender): number[] {
+  if (!isObject(result)) return [];
+  const own = objectsIn(context);
+  return [...objectsWhere(result, (part) => own.has(part)).keys()];
+}
+
+/** Returns a `step` that tells `lender` of those parts. */
+export function lending(
+  step: RunStep,
+  record: StepRecord,
+  lender: Lender,
+): RunStep {
+  return (name, work, policy) => {
+    const result = step(name, work, policy);
+    const tell = (value: unknown): void => {
+      const positions = record.borrowed.get(name);
+      if (!positions) return;
+      objectsWhere(value, (_, position) => positions.has(position))
+        .forEach((copy) => lender.borrowed(name, copy));
+    };
+    // The handler gets the error through `result`.
+    result.then(tell, () => {});
+    return result;
+  };
+}
