@@ -172,13 +172,11 @@ function routesTo({ kind, title, find }: Recipients): readonly Route[] {
         v.unknown(),
       ),
       refusals,
-      async handle(call) {
-        const reply = await refusing(
-          call,
-          () => recipientOf(call).ask(eventOf(call), optionsOf(call)),
-        );
-        return jsonOfValue(reply) ?? null;
-      },
+      handle: (call) =>
+        refusing(call, async () => {
+          const asked = recipientOf(call).ask(eventOf(call), optionsOf(call));
+          return jsonOfValue(await asked) ?? null;
+        }),
     }),
     route({
       ...shared,

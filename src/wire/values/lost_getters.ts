@@ -6,7 +6,10 @@
  */
 import { registerClass } from "./classes.ts";
 
-/** The path of the instance in the value that has lost it, and the names of its getters. With `why`, they were data. */
+/**
+ * The path of the instance in the value that has lost it, and the names of its getters. With `why`, they were data, and
+ * without names, the whole value was freed.
+ */
 type Lost = readonly [path: string, names: readonly string[], why?: string];
 
 const NO_GETTERS =
@@ -22,28 +25,62 @@ export class Incomplete {
     const [path, names, why = NO_GETTERS] = this.#lost = lost;
     Object.defineProperties(this, Object.getOwnPropertyDescriptors(fields));
     for (const name of names) {
-      const get = (): never => {
-        throw new TypeError(`Cannot read ${path}.${name}: ${why}`);
-      };
-      Object.defineProperty(this, name, { get });
-      // JSON leaves out a class's getters anyway, but it must not leave out data in silence.
-      if (lost[2]) Reflect.defineProperty(this, "toJSON", { value: get });
+      // Copies and JSON leave out a class's getters anyway, but they must not leave out data in silence.
+      const get = refusal(`${path}.${name}`, why), enumerable = !!lost[2];
+      Object.defineProperty(this, name, { get, enumerable });
     }
+    if (names.length > 0) return;
+    Object.defineProperty(this, "toJSON", { value: refusal(path, why) });
   }
 
   static {
     // Strict comparisons in tests would tell it from a plain object by its constructor.
     Reflect.deleteProperty(this.prototype, "constructor");
     registerClass(LOST, this, {
-      encode: (instance) => ({ ...instance, [LOST]: instance.#lost }),
+      encode(instance) {
+        const lost = instance.#lost, names = new Set(lost[1]);
+        const fields = Object.keys(instance).filter((key) => !names.has(key))
+          .map((key) => [key, Reflect.get(instance, key)]);
+        return { ...Object.fromEntries(fields), [LOST]: lost };
+      },
       decode: ({ [LOST]: lost, ...fields }) => new this(fields, lost),
     });
   }
 
-  /** Erlang callers get this, unless fields were freed. */
+  /** Whether `value` stands for a whole context or output. Its `toJSON` throws the error for any use of that. */
+  static isFreed(value: unknown): value is Incomplete {
+    return value instanceof this && #lost in value &&
+      value.#lost[1].length === 0;
+  }
+
+  /** Erlang and REST callers get this, unless fields were freed. */
   toJSON(): object {
     return { ...this };
   }
+}
+
+function refusal(path: string, why: string): () => never {
+  return () => {
+    throw new TypeError(`Cannot read ${path}: ${why}`);
+  };
+}
+
+/** Returns a snapshot for the program, which throws when a context or output is read that was freed as a whole. */
+export function withFreedGetters<Snapshot extends object>(
+  snapshot: Snapshot,
+): Snapshot {
+  const { context, output } = snapshot as Record<string, unknown>;
+  if (!Incomplete.isFreed(context) && !Incomplete.isFreed(output)) {
+    return snapshot;
+  }
+  const fields: PropertyDescriptorMap = Object.getOwnPropertyDescriptors(
+    snapshot,
+  );
+  for (const [key, part] of Object.entries({ context, output })) {
+    if (!Incomplete.isFreed(part)) continue;
+    fields[key] = { get: () => part.toJSON(), enumerable: true };
+  }
+  return Object.create(Object.getPrototypeOf(snapshot), fields);
 }
 
 /** The getters of an instance's class and its superclasses, unless a public field hides them. */
