@@ -15,6 +15,7 @@ const mismatches: ReadonlySet<string> = new Set([
   "wrong_key",
   "not_enveloped",
   "not_heartbeat",
+  "authenticated_gossip",
   "not_authenticated",
   "unknown_key",
   "forged",
@@ -37,6 +38,9 @@ type Refusal = Extract<
 /** The setting in which the sender of refused packets probably differs from this node. */
 export function differingSetting(event: NodeEvent): string | undefined {
   if (!isRefusal(event) || !mismatches.has(event.reason)) return undefined;
+  if (event.reason === "authenticated_gossip") {
+    return "libcluster strategy (AuthenticatedGossip)";
+  }
   return "topology" in event || event.reason === "wrong_secret"
     ? "secret"
     : "symmetric_key or cipher";

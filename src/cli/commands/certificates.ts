@@ -3,9 +3,19 @@
  *
  * @module
  */
-import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
+import { X509Certificate } from "node:crypto";
+import {
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  writeFileSync,
+} from "node:fs";
 import { join, resolve } from "node:path";
-import { cookieIdentity } from "../../ports/tcp/cookie_tls.ts";
+import {
+  cookieIdentity,
+  cookieServerName,
+} from "../../ports/tcp/cookie_tls.ts";
 import { reasonOf } from "../../protocol/general/reason.ts";
 import { readCookie } from "../options/cookie.ts";
 import { UsageError } from "../options/secret.ts";
@@ -14,7 +24,11 @@ export interface CertificatesOptions {
   readonly cookie: string;
 }
 
-/** @throws {UsageError} If the folder has files already, or can't be written. */
+/**
+ * Replaces the certificates of an earlier cookie, and keeps their `ssl_dist.conf`, whose paths the user may have changed.
+ *
+ * @throws {UsageError} If the folder is neither empty nor such a one, or can't be written.
+ */
 export async function writeCertificates(
   given: string,
   options: CertificatesOptions,
@@ -22,17 +36,22 @@ export async function writeCertificates(
   const { ca, cert, key } =
     cookieIdentity(await readCookie(options.cookie)).pem;
   const folder = resolve(given);
-  const files = {
-    "ca.pem": ca,
-    "cert.pem": cert,
-    "key.pem": key,
-    "ssl_dist.conf": erlangOptions(folder),
-  };
+  const files = new Map([["ca.pem", ca], ["cert.pem", cert], ["key.pem", key]]);
   try {
     mkdirSync(folder, { recursive: true, mode: 0o700 });
-    if (readdirSync(folder).length > 0) throw new Error("it is not empty");
-    for (const [name, text] of Object.entries(files)) {
-      writeFileSync(join(folder, name), text, { mode: 0o600, flag: "wx" });
+    const present = readdirSync(folder);
+    const isOwn = present.includes("cert.pem") &&
+      new X509Certificate(readFileSync(join(folder, "cert.pem"))).subject ===
+        `CN=${cookieServerName}`;
+    if (present.length > 0 && !isOwn) throw new Error("it is not empty");
+    if (!present.includes("ssl_dist.conf")) {
+      files.set("ssl_dist.conf", erlangOptions(folder));
+    }
+    for (const [name, text] of files) {
+      // A running node may read the file at any time, and must not see half of it.
+      const path = join(folder, name), draft = `${path}.${crypto.randomUUID()}`;
+      writeFileSync(draft, text, { mode: 0o600, flag: "wx" });
+      renameSync(draft, path);
     }
   } catch (cause) {
     const message = `Cannot write to ${given}: ${reasonOf(cause)}`;
@@ -40,7 +59,7 @@ export async function writeCertificates(
   }
   console.log([
     `Wrote ${
-      Object.keys(files).join(", ")
+      [...files.keys()].join(", ")
     } to ${given}. Keep them as secret as the cookie.`,
     "Start Erlang with the same cookie and these options, which Elixir takes in --erl:",
     "",

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { closeSync, openSync, readSync } from "node:fs";
+import { closeSync, existsSync, openSync, readSync, statSync } from "node:fs";
 import process from "node:process";
 import { isPermitted } from "../../ports/permissions.ts";
 import { printable } from "../../protocol/general/reason.ts";
@@ -32,6 +32,11 @@ export async function readSecret(argument: string): Promise<string> {
     );
   }
   const text = await readText(argument, "the secret");
+  if (text === argument && isFile(argument)) {
+    throw new UsageError(
+      "The secret is the name of a file, which anyone could guess. To read that file, write @FILE",
+    );
+  }
   const secret = text === argument ? text : text.replace(/\r?\n$/, "");
   if (secret === "" && argument !== "") {
     throw new UsageError("The secret is empty");
@@ -47,6 +52,13 @@ export async function readSecret(argument: string): Promise<string> {
     `warning: The secret in ${place} ${flaw}. That is part of the secret, so it matches only secrets with the same characters`,
   ));
   return secret;
+}
+
+/** False where the command may not look. */
+function isFile(path: string): boolean {
+  return path !== "" && isPermitted({ name: "read", path }) &&
+    existsSync(path) &&
+    !statSync(path).isDirectory();
 }
 
 /** What editors and shells add to a secret unnoticed. */
@@ -137,14 +149,19 @@ function firstBytes(path: string, count: number): Uint8Array {
   }
 }
 
-/** Reads all of standard input. Errors call it `what`. */
-async function readStdinBytes(what: string): Promise<Uint8Array> {
+/** Call it before reading standard input. Errors call its content `what`. */
+export function claimStdin(what: string): void {
   if (stdinReader !== undefined) {
     throw new UsageError(
       `Cannot read ${what} from standard input: already used for ${stdinReader}`,
     );
   }
   stdinReader = what;
+}
+
+/** Reads all of standard input. Errors call it `what`. */
+async function readStdinBytes(what: string): Promise<Uint8Array> {
+  claimStdin(what);
   const bytes = await readBytes(process.stdin, textBytesMax);
   if (bytes) return bytes;
   throw new UsageError(

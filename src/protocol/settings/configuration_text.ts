@@ -149,7 +149,8 @@ function problemsOf(
   return [...byLine.values()];
 }
 
-function isEmpty(text: string): boolean {
+/** Whether the text has nothing but comments and white space. */
+export function isEmpty(text: string): boolean {
   return createScanner(text, true).scan() === end;
 }
 
