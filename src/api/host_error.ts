@@ -3,6 +3,8 @@
  *
  * @module
  */
+import { textOf } from "../protocol/general/reason.ts";
+import { isObject } from "../wire/patch.ts";
 
 /**
  * Marks an error of the store or the host before it answers a request, so that `serve` doesn't take it for the machine's. The
@@ -15,5 +17,7 @@ export function hostError(error: unknown): Error {
 }
 
 export function errorFrom(thrown: unknown): Error {
-  return thrown instanceof Error ? thrown : new Error(String(thrown));
+  if (thrown instanceof Error) return thrown;
+  // Its `code` isn't copied, since that could pass for one of Rookery's.
+  return new Error(textOf(thrown), isObject(thrown) ? { cause: thrown } : {});
 }

@@ -12,7 +12,7 @@ import {
   toTerm,
   Tuple,
 } from "../../wire/etf/mod.ts";
-import { printable } from "../general/reason.ts";
+import { namedTextOf, printable } from "../general/reason.ts";
 
 /** Length limit for the text of an error in an exit reason. */
 const textCharsMax = 500;
@@ -56,19 +56,10 @@ export class ExitOrder {
 /** The exit reason of an actor that threw `error`. */
 export function reasonOfCrash(error: unknown): Term {
   if (error instanceof ActorExit) return error.reason;
-  const text = textOf(error);
+  const text = bounded(namedTextOf(error));
   const stack = error instanceof Error ? stackOf(error) : [];
   const crash = new Tuple<Encodable>([new Atom("rookery_crash"), text]);
   return toTerm(new Tuple<Encodable>([crash, stack]));
-}
-
-/** Handles any thrown value, even one that can't be converted to text. */
-function textOf(thrown: unknown): string {
-  try {
-    return bounded(String(thrown));
-  } catch {
-    return `a thrown ${typeof thrown}`;
-  }
 }
 
 function stackOf(error: Error): string[] {
