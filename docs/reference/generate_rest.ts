@@ -120,6 +120,8 @@ The actor can run on any node of the cluster. Values that JSON doesn't have are 
 | other typed arrays, \`Set\` | an array |
 | \`Map\` | an object if all keys are strings, otherwise an array of pairs |
 | \`Error\` | \`{"name", "message", "cause"}\` and its own fields |
+| a value of \`Temporal\` | its ISO 8601 text |
+| a registered class | its \`toJSON\`, or else its public fields, or without any, what it encodes |
 | \`RegExp\` | \`"/a+/g"\` |
 | a reference to an actor | its name |
 | \`undefined\` | \`null\`; omitted in objects |

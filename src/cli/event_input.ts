@@ -59,7 +59,7 @@ export async function* eventsOf(
   throw new UsageError(printable(`Cannot parse the event: ${empty} is empty`));
 }
 
-async function* eventsIn(
+export async function* eventsIn(
   lines: Iterable<string> | AsyncIterable<string>,
   source: string,
 ): AsyncGenerator<GivenEvent, void, void> {

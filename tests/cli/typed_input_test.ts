@@ -161,3 +161,43 @@ Deno.test("a variable as a secret in a settings file is refused, without being s
   }
   assert.equal((await check("pa$$word-7Qx2mK9vLr4")).err, "");
 });
+
+Deno.test("neither a file's name nor a path is taken for a secret", async () => {
+  for (const option of ["--cookie", "--secret", "--superuser"]) {
+    const { code, err } = await run(["--http", "0", option, "FILE"], "a:horse");
+    assert.equal(code, 2);
+    assert.match(err, /the name of a file, .* write @FILE$/);
+  }
+  const { code, err } = await run(["--cookie", "/run/secrets/absent"]);
+  assert.equal(code, 2);
+  assert.match(err, /cookie: this looks like a path.* @FILE/);
+});
+
+Deno.test("certificates renews its own folder, and no other", async () => {
+  const root = await Deno.makeTempDir();
+  const write = (folder: string, age: string) =>
+    run([
+      "certificates",
+      `${root}/${folder}`,
+      "--cookie",
+      `${age}-0123456789abcdef`,
+    ]);
+  const read = (path: string) => Deno.readTextFileSync(`${root}/${path}`);
+  try {
+    await write("fresh", "new");
+    await write("tls", "old");
+    Deno.writeTextFileSync(`${root}/tls/ssl_dist.conf`, "moved");
+    assert.equal((await write("tls", "new")).code, 0);
+    for (const name of ["ca.pem", "cert.pem", "key.pem"]) {
+      assert.equal(read(`tls/${name}`), read(`fresh/${name}`));
+    }
+    assert.equal(read("tls/ssl_dist.conf"), "moved");
+    assert.equal([...Deno.readDirSync(`${root}/tls`)].length, 4);
+    Deno.writeTextFileSync(`${root}/tls/cert.pem`, read("tls/ca.pem"));
+    for (const folder of ["tls", "."]) {
+      assert.match((await write(folder, "next")).err, /it is not empty$/);
+    }
+  } finally {
+    await Deno.remove(root, { recursive: true });
+  }
+});

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { fromCallback, fromTransition } from "xstate";
 import * as v from "valibot";
-import type { Reply } from "rookery";
+import { registerClass, type Reply } from "rookery";
 import { jsonOfValue } from "../../src/http/bodies/value_json.ts";
 import { simulation } from "../../src/sim/mod.ts";
 import { counter, worker } from "../processes/typed/actors.ts";
@@ -155,4 +155,36 @@ Deno.test("values that JSON doesn't have are readable", () => {
     view: "ZWxs",
     buffer: "aGVsbG8=",
   });
+});
+
+Deno.test("an instance of a registered class is never answered as an empty object", () => {
+  class Price {
+    readonly #cents = 250n;
+    readonly cost = 100;
+    toJSON = () => ({ cents: this.#cents });
+  }
+  class Code {
+    readonly #text = "a7";
+    static textOf = (code: Code) => code.#text;
+  }
+  class Point {
+    x = 1;
+  }
+  registerClass("rest.Price", Price, {
+    encode: () => 0,
+    decode: () => new Price(),
+  });
+  registerClass("rest.Code", Code, {
+    encode: Code.textOf,
+    decode: () => new Code(),
+  });
+  registerClass("rest.Point", Point, {
+    encode: () => 0,
+    decode: () => new Point(),
+  });
+  const day = Temporal.PlainDate.from("2027-03-01");
+  assert.deepEqual(
+    jsonOfValue([new Price(), new Code(), new Point(), day]),
+    [{ cents: "250" }, "a7", { x: 1 }, "2027-03-01"],
+  );
 });

@@ -2,6 +2,9 @@ import assert from "node:assert/strict";
 import { createMachine, emit, fromTransition, toPromise } from "xstate";
 import { fromHandlers, type Node, startNode } from "rookery";
 import { simulation } from "rookery/sim";
+import { connect } from "rookery/client";
+import { serve } from "rookery/serve";
+import { jsonOfValue } from "../../src/http/bodies/value_json.ts";
 import { decodeValue } from "../../src/wire/values/decode.ts";
 import { Cluster } from "../postpone/cluster.ts";
 import { scenario } from "../support/sim_scenario.ts";
@@ -74,10 +77,7 @@ Deno.test("after ten minutes, large finished actors beyond the budget lose only 
   await sim.advanceAsync(20_000);
   for (const [name, expected] of [["a", 7], ["report", {}]] as const) {
     const { status, value, context, output } = await named(name);
-    assert.deepEqual(
-      [status, value, { ...context as object }, output],
-      ["done", "clean", {}, expected],
-    );
+    assert.deepEqual([status, value, output], ["done", "clean", expected]);
     assert(isFreed(context, "file"));
   }
   await sim.advanceAsync(86_400_000);
@@ -99,11 +99,10 @@ for (const ageMs of [0, 86_400_000]) {
     assert.deepEqual((await named("report")).output, result);
     for (const handle of [report, list, latest, report]) handle.stop();
     const { context, output } = await named("report");
-    assert.deepEqual([context, output].map((it) => ({ ...it as object })), [{
-      file: "a.csv",
-    }, small]);
+    const { head, foot } = Object(output);
+    assert.deepEqual([Object(context).file, { head, foot }], ["a.csv", small]);
     assert(isFreed(context, "result") && isFreed(output, "table"));
-    assert.equal((await named("list")).output, undefined);
+    assert(isFreed(await named("list"), "output"));
     assert.deepEqual((await named("latest")).output, [{}]);
   });
 }
@@ -125,7 +124,7 @@ Deno.test("stop() frees a long table without measuring each row", async () => {
   for (const name of "ab") await world.run(name);
   table.stop();
   assert(reads < 100, `${reads} reads`);
-  assert.equal((await world.named("table")).output, undefined);
+  assert(isFreed(await world.named("table"), "output"));
 });
 
 Deno.test("stop() frees a large finished actor at once, but not a later one with its name", async () => {
@@ -187,8 +186,9 @@ Deno.test("a table of many small rows is freed like one large field", async () =
   await world.run("table", Object.fromEntries(rows));
   for (const name of "ab") await world.run(name);
   await world.sim.advanceAsync(610_000);
-  const { context, output } = await world.named("table");
-  assert.deepEqual([typeof context, output], ["undefined", 7]);
+  const snapshot = await world.named("table");
+  assert(isFreed(snapshot, "context"));
+  assert.equal(snapshot.output, 7);
 });
 
 Deno.test("a small output that isn't a plain object outlasts stop()", async () => {
@@ -200,27 +200,59 @@ Deno.test("a small output that isn't a plain object outlasts stop()", async () =
   assert.deepEqual((await world.named("list")).output, [1, 2]);
 });
 
-Deno.test("only a read by name that lacks freed fields warns, once for each actor", async () => {
-  await using world = await lone();
-  const { sim, node, run, named } = world, warnings: string[] = [];
-  node.events.subscribe((event) => {
-    if (event.type === "distribution_warning") {
-      warnings.push(`${event.reason}: ${event.message}`);
-    }
-  });
-  const handle = await run("scan");
-  const small = "x".repeat(40_000);
-  await run("halves", { file: small, result: `${small}y` });
-  for (const name of "abc") await run(name);
-  await sim.advanceAsync(610_000);
+Deno.test("no copy lacks what was freed, on any node", async () => {
+  await using world = await pair();
+  const { a, b, pass, settle } = world;
+  const input = { file: "a.csv", result: "x".repeat(100_000) };
+  const handle = a.spawn("scan", job, { input });
+  for (const name of "ab") a.spawn(name, job, { input: { file: padded() } });
+  a.spawn("c", job, { input: { file: padded() } });
+  await pass(500);
   handle.stop();
-  await sim.settle(handle.snapshot());
-  for (const name of ["halves", "c"]) await named(name);
-  assert.equal(warnings.length, 0);
-  await named("scan");
-  await named("scan");
-  assert.equal(warnings.length, 1);
-  assert.match(warnings[0]!, /^freed_fields: .* scan .*Keep the handle/);
+  const copies = [
+    (value: object) => ({ ...value }),
+    ...[Object.entries, structuredClone, JSON.stringify, jsonOfValue],
+  ] as ((value: object) => unknown)[];
+  for (const node of [a, b]) {
+    const scan = node.actor({ name: "scan", node: a.name });
+    const last = await settle(scan.waitFor(() => true));
+    for (const snapshot of [await settle(scan.snapshot()), last]) {
+      assert(snapshot.matches("clean") && isFreed(snapshot, "output"));
+      assert.equal(Object(snapshot.context).file, "a.csv");
+      for (const copy of copies) {
+        assert.throws(() => copy(snapshot), /has freed/);
+        assert.throws(() => copy(Object(snapshot.context)), /context.result: /);
+      }
+    }
+  }
+});
+
+Deno.test("a view fails only if it reads what was freed", async () => {
+  await using world = await lone();
+  const { sim, node, run } = world, errors: unknown[] = [];
+  const handle = await run("scan", { result: [padded()] });
+  for (const name of "ab") await run(name);
+  handle.stop();
+  const { clock, random } = sim.host("10.0.0.1");
+  const shown = (field: "value" | "output") => {
+    const view = (snapshot: Record<string, unknown>) => ({
+      it: snapshot[field],
+    });
+    const specs = { scan: { events: [], authorize: () => true, view } };
+    const api = serve(node, specs as never, {
+      onError: (it) => void errors.push(it),
+    });
+    const fetch = (url: string | URL, init?: RequestInit) =>
+      api(new Request(url, init));
+    const client = connect(
+      "http://localhost/api",
+      { fetch, clock, random } as never,
+    );
+    return sim.settle(client.actor("scan").snapshot());
+  };
+  assert.equal(Object(await shown("value")).it, "clean");
+  await assert.rejects(shown("output"), { code: "internal" });
+  assert.match(String(errors), /Cannot read output: /);
 });
 
 Deno.test("the error of a freed field names it and its actor, also in JSON and after it was stored", async () => {

@@ -54,3 +54,35 @@ scenario(
     assert.deepEqual(await warningsOf(seed, nodes), [0, 1, 0, 0]);
   },
 );
+
+for (const secret of ["tea", undefined]) {
+  Deno.test(`AuthenticatedGossip is named, with the secret ${secret}`, async () => {
+    const sim = simulation({ seed: 1 }), events: NodeEvent[] = [];
+    const node = await sim.settle(
+      startNode(withSecret(secret), sim.host("10.0.0.1")),
+    );
+    node.events.subscribe((event) => void events.push(event));
+    const elixir = sim.host("10.0.0.2").udp.open(
+      { address: "0.0.0.0", port: 0 },
+      { bound() {}, datagram() {}, failed() {} } as never,
+    );
+    // The second length is also that of an envelope.
+    for (const length of [55, 64, 55, 64]) {
+      await sim.advanceAsync(5_000);
+      const heartbeat = new TextEncoder().encode(
+        "LCAG\x01".padEnd(length, "x"),
+      );
+      elixir.send(heartbeat, { address: "233.252.1.32", port: 45_892 });
+    }
+    await sim.advanceAsync(5_000);
+    await sim.settle(node.stop());
+    const warnings = eventsOf({ events }, "distribution_warning");
+    assert.deepEqual(warnings.map(({ reason }) => reason), [
+      "authenticated_gossip",
+    ]);
+    assert.match(
+      warnings[0]!.message,
+      /AuthenticatedGossip.* distribution.connect/,
+    );
+  });
+}

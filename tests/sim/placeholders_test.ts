@@ -128,7 +128,23 @@ const placeholders = [
   ...["${KEY}", "${KEY:-x}", "${env.KEY}", "cluster-of-the-shop-${KEY}"],
   ...["$KEY", "$(KEY)", "$(cat /run/key)", "%KEY%", "{{ .Values.key }}"],
   ...["@/etc/rookery/cookie", "@./cookie", "@secrets/key", "@cookie.txt"],
+  ...["/run/secrets/Cookie", "./cookie", "~/.erlang.cookie", "cookie.txt"],
+  ...[
+    "/data/shop/cookie",
+    "/Shop/db_key",
+    "C:\\keys\\cookie",
+    "secrets/cookie",
+  ],
 ];
+
+Deno.test("a random secret may have slashes", () => {
+  for (
+    const cookie of [
+      ...["/kq3Zt8Xw1/Hn5Rv0Lp7Yb2/Mc9Df4Gs6Ja1Ue8Wi3o=", "/tx4b/qe7Nn2Vz9Kd5"],
+      ...["./k!9#Zt8Xw1(Hn5Rv0", "shop/production", "/0123456789abcdef"],
+    ]
+  ) assert.deepEqual(withPresentSecrets({ cookie }, undefined), { cookie });
+});
 
 /** The settings that a refusal names. */
 async function refusedIn(attempt: Promise<unknown>): Promise<string[]> {

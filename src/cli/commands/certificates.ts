@@ -3,7 +3,6 @@
  *
  * @module
  */
-import { X509Certificate } from "node:crypto";
 import {
   mkdirSync,
   readdirSync,
@@ -14,7 +13,7 @@ import {
 import { join, resolve } from "node:path";
 import {
   cookieIdentity,
-  cookieServerName,
+  isCookieCertificate,
 } from "../../ports/tcp/cookie_tls.ts";
 import { reasonOf } from "../../protocol/general/reason.ts";
 import { readCookie } from "../options/cookie.ts";
@@ -41,8 +40,7 @@ export async function writeCertificates(
     mkdirSync(folder, { recursive: true, mode: 0o700 });
     const present = readdirSync(folder);
     const isOwn = present.includes("cert.pem") &&
-      new X509Certificate(readFileSync(join(folder, "cert.pem"))).subject ===
-        `CN=${cookieServerName}`;
+      isCookieCertificate(readFileSync(join(folder, "cert.pem"), "utf8"));
     if (present.length > 0 && !isOwn) throw new Error("it is not empty");
     if (!present.includes("ssl_dist.conf")) {
       files.set("ssl_dist.conf", erlangOptions(folder));

@@ -4,7 +4,14 @@
  *
  * @module
  */
-import type { RegisteredClass } from "./classes.ts";
+
+interface TemporalClass {
+  readonly name: string;
+  readonly codec: {
+    encode(value: object): unknown;
+    decode(data: unknown): object;
+  };
+}
 
 const durationUnits = [
   ...["years", "months", "weeks", "days", "hours", "minutes", "seconds"],
@@ -30,17 +37,21 @@ const encoders: Readonly<Record<string, (value: never) => unknown>> = {
 };
 
 /** By `Symbol.toStringTag`, which the values of a polyfill and of another realm have too. */
-export const temporalClasses: ReadonlyMap<unknown, RegisteredClass> = new Map(
+export const temporalClasses: ReadonlyMap<unknown, TemporalClass> = new Map(
   Object.entries(encoders).map(([type, encode]) => {
     const decode = (data: unknown): object => {
-      const temporal = Reflect.get(globalThis, "Temporal");
-      if (temporal) return Reflect.get(temporal, type).from(data);
+      if (typeof Temporal === "object") {
+        return Reflect.get(Temporal, type).from(data);
+      }
       throw new TypeError(
-        "this runtime has no Temporal. Install a polyfill as globalThis.Temporal",
+        "this runtime has no Temporal. Install a polyfill that provides this global",
       );
     };
     const name = `rookery.Temporal.${type}`;
-    return [`Temporal.${type}`, { name, codec: { encode, decode } }];
+    return [`Temporal.${type}`, {
+      name,
+      codec: { encode: encode as (value: object) => unknown, decode },
+    }];
   }),
 );
 

@@ -375,3 +375,25 @@ for (const end of ["a regular end", "a reset", "a reset before a write"]) {
     },
   );
 }
+
+tlsTest(
+  "a session from before a change of authority opens no connection",
+  async (bench, { ca, server, client, selfSigned }) => {
+    const listen = (ca: string) =>
+      bench.listening({
+        tls: { ...server, ca, verify: "peer", requireClientCertificate: true },
+      });
+    const [before, after] = [await listen(ca), await listen(selfSigned.cert)];
+    // Only Node's client can offer a session.
+    const script = `
+      const dial = (port, session) => require("node:tls")
+        .connect({ ...${
+          JSON.stringify(client)
+        }, port, host: "127.0.0.1", session, rejectUnauthorized: false })
+        .on("error", () => {}).setTimeout(3000, process.exit).resume();
+      dial(${before.local.port}).once("session", (session) =>
+        dial(${after.local.port}, session).on("close", () => process.exit()));`;
+    await new Deno.Command("node", { args: ["-e", script] }).output();
+    assert.deepEqual([before.accepted.length, after.accepted.length], [1, 0]);
+  },
+);

@@ -263,3 +263,67 @@ Deno.test("instances of registered classes arrive as such", () => {
     /tip: encode\(\) of Tip threw/,
   );
 });
+
+Deno.test("the values of Temporal arrive whole, and keep their stored form", () => {
+  const { Duration, Instant, PlainDate, ZonedDateTime } = Temporal;
+  const day = PlainDate.from("2027-03-01[u-ca=hebrew]");
+  const values = [
+    ...[day, day.toPlainMonthDay(), day.toPlainYearMonth()],
+    ...[day.toPlainDateTime("01:02:03.000000004"), new Temporal.PlainTime(9)],
+    Instant.fromEpochNanoseconds(-1n),
+    ZonedDateTime.from("2027-10-31T02:30+01:00[Europe/Berlin]"),
+    ZonedDateTime.from("1900-01-01T00:00[Africa/Monrovia][u-ca=japanese]"),
+    ...[new Duration(), Duration.from({ hours: -30, milliseconds: -1_500 })],
+  ];
+  for (const value of values) {
+    const copy = Object(sent({ value })).value;
+    assert.equal(copy.constructor, value.constructor);
+    for (const key of ["milliseconds", "epochNanoseconds", "calendarId"]) {
+      assert.equal(copy[key], Object(value)[key]);
+    }
+    assert.equal(String(copy), String(value));
+  }
+  const stored = (type: string, data: string) =>
+    `{"$":"object","is":[["$","rookery.class"],["name","rookery.Temporal.${type}"],["value",${data}]]}`;
+  assert.deepEqual(
+    [values[5], values[6], values[9]].map((it) => encodeValue(it)),
+    [
+      stored("Instant", '"1969-12-31T23:59:59.999999999Z"'),
+      stored(
+        "ZonedDateTime",
+        '"2027-10-31T01:30:00Z[Europe/Berlin][u-ca=iso8601]"',
+      ),
+      stored("Duration", '{"hours":-30,"seconds":0,"milliseconds":-1500}'),
+    ],
+  );
+});
+
+Deno.test("a program's own codec for Temporal comes first, and both forms are read", () => {
+  // Other tests of this process may use the real classes.
+  class Month {
+    readonly [Symbol.toStringTag] = "Temporal.PlainYearMonth";
+    toString = () => "2027-03";
+  }
+  const builtIn = encodeValue(new Month());
+  registerClass("Temporal.PlainYearMonth", Month, {
+    encode: () => 1,
+    decode: () => new Month(),
+  });
+  assert(sent(new Month()) instanceof Month);
+  assert(
+    Temporal.PlainYearMonth.from("2027-03").equals(
+      decodeValue(builtIn) as never,
+    ),
+  );
+});
+
+Deno.test("a runtime without Temporal says so", () => {
+  const text = encodeValue(new Temporal.Duration(1));
+  const property = Object.getOwnPropertyDescriptor(globalThis, "Temporal")!;
+  Reflect.deleteProperty(globalThis, "Temporal");
+  try {
+    assert.throws(() => decodeValue(text), /Duration: .* has no Temporal/);
+  } finally {
+    Object.defineProperty(globalThis, "Temporal", property);
+  }
+});
