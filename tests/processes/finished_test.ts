@@ -1,5 +1,11 @@
 import assert from "node:assert/strict";
-import { createMachine, emit, fromTransition, toPromise } from "xstate";
+import {
+  type AnyMachineSnapshot,
+  createMachine,
+  emit,
+  fromTransition,
+  toPromise,
+} from "xstate";
 import { fromHandlers, type Node, startNode } from "rookery";
 import { simulation } from "rookery/sim";
 import { connect } from "rookery/client";
@@ -215,8 +221,15 @@ Deno.test("no copy lacks what was freed, on any node", async () => {
   ] as ((value: object) => unknown)[];
   for (const node of [a, b]) {
     const scan = node.actor({ name: "scan", node: a.name });
-    const last = await settle(scan.waitFor(() => true));
-    for (const snapshot of [await settle(scan.snapshot()), last]) {
+    const last = await settle(
+      new Promise<AnyMachineSnapshot>((resolve, error) =>
+        scan.ref.subscribe({
+          complete: () => resolve(scan.ref.getSnapshot() as never),
+          error,
+        })
+      ),
+    );
+    for (const snapshot of [Object(await settle(scan.snapshot())), last]) {
       assert(snapshot.matches("clean") && isFreed(snapshot, "output"));
       assert.equal(Object(snapshot.context).file, "a.csv");
       for (const copy of copies) {
@@ -238,7 +251,9 @@ Deno.test("a view fails only if it reads what was freed", async () => {
     const view = (snapshot: Record<string, unknown>) => ({
       it: snapshot[field],
     });
-    const specs = { scan: { events: [], authorize: () => true, view } };
+    const specs = {
+      scan: { spawned: true, events: [], authorize: () => true, view },
+    };
     const api = serve(node, specs as never, {
       onError: (it) => void errors.push(it),
     });

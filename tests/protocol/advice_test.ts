@@ -1,5 +1,9 @@
 import assert from "node:assert/strict";
-import { adviceFor, refusalText } from "../../src/protocol/advice.ts";
+import {
+  adviceFor,
+  explanationOf,
+  refusalText,
+} from "../../src/protocol/advice.ts";
 
 const reasons = [
   "address_in_use",
@@ -71,4 +75,11 @@ Deno.test("a host with only loopback learns which value its setting needs", () =
   assert.doesNotMatch(adviceFor("no_route", { family: "ipv6" }), /127\.0/);
   const forOverlay = adviceFor("no_route", { setting: "local_iface_address" });
   assert.doesNotMatch(forOverlay, /multicast_if/);
+});
+
+Deno.test("a TLS handshake without an answer names the MTU before it suggests plain text", () => {
+  assert.match(
+    explanationOf("tls_timed_out"),
+    /large packets.* MTU .*ping -M do .*tls: false/,
+  );
 });

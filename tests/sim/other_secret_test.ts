@@ -63,8 +63,14 @@ for (const secret of ["tea", undefined]) {
     );
     node.events.subscribe((event) => void events.push(event));
     const elixir = sim.host("10.0.0.2").udp.open(
-      { address: "0.0.0.0", port: 0 },
-      { bound() {}, datagram() {}, failed() {} } as never,
+      {
+        address: "0.0.0.0",
+        port: 0,
+        shared: false,
+        broadcast: false,
+        receiveBytesMax: 1_500,
+      },
+      { bound() {}, datagram() {}, failed() {} },
     );
     // The second length is also that of an envelope.
     for (const length of [55, 64, 55, 64]) {
