@@ -233,3 +233,25 @@ Deno.test("a node's own EPMD is recognized on another port", async () => {
   assert.deepEqual(ofEpmd.map(({ level }) => level), ["ok"]);
   assert.match(ofEpmd[0]!.message, /shop/);
 });
+
+Deno.test("libcluster's AuthenticatedGossip isn't blamed on the secret", async () => {
+  const sim = simulation({ seed: 1 });
+  const elixir = sim.host("10.0.0.2").udp.open(
+    {
+      address: "0.0.0.0",
+      port: 0,
+      shared: false,
+      broadcast: false,
+      receiveBytesMax: 1_500,
+    },
+    { bound() {}, datagram() {}, failed() {} },
+  );
+  const heartbeat = new TextEncoder().encode("LCAG\x01".padEnd(64, "x"));
+  const group = { address: "233.252.1.32", port: 45_892 };
+  for (const ms of [1_000, 3_000]) {
+    sim.clock.setTimeout(() => elixir.send(heartbeat, group), ms);
+  }
+  const findings = await found(sim, sim.host("10.0.0.1"));
+  const errors = findings.filter(({ level }) => level === "error");
+  assert.deepEqual(errors.map(({ code }) => code), ["authenticated_gossip"]);
+});

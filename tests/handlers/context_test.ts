@@ -201,7 +201,7 @@ testKinds(
     const { actor, ask } = await asking(
       cluster,
       fromHandlers({
-        context: { it: 0 as unknown },
+        context: { it: 0 as number | string | (() => void) },
         handlers: { get: ({ context }) => context.it },
         work: {
           large: ({ context }) => void (context.it = large),

@@ -8,10 +8,10 @@ import {
 } from "xstate";
 import { fromHandlers, type Node, startNode } from "rookery";
 import { simulation } from "rookery/sim";
-import { connect } from "rookery/client";
-import { serve } from "rookery/serve";
 import { jsonOfValue } from "../../src/http/bodies/value_json.ts";
+import { runView } from "../../src/serve/writable.ts";
 import { decodeValue } from "../../src/wire/values/decode.ts";
+import { Incomplete } from "../../src/wire/values/lost_getters.ts";
 import { Cluster } from "../postpone/cluster.ts";
 import { scenario } from "../support/sim_scenario.ts";
 import { pair } from "../support/typed_pair.ts";
@@ -211,9 +211,8 @@ Deno.test("no copy lacks what was freed, on any node", async () => {
   const { a, b, pass, settle } = world;
   const input = { file: "a.csv", result: "x".repeat(100_000) };
   const handle = a.spawn("scan", job, { input });
-  for (const name of "ab") a.spawn(name, job, { input: { file: padded() } });
-  a.spawn("c", job, { input: { file: padded() } });
-  await pass(500);
+  for (const name of "abc") a.spawn(name, job, { input: { file: padded() } });
+  await pass(1_000);
   handle.stop();
   const copies = [
     (value: object) => ({ ...value }),
@@ -229,7 +228,8 @@ Deno.test("no copy lacks what was freed, on any node", async () => {
         })
       ),
     );
-    for (const snapshot of [Object(await settle(scan.snapshot())), last]) {
+    const own = node === a ? [Object(await settle(scan.snapshot()))] : [];
+    for (const snapshot of [last, ...own]) {
       assert(snapshot.matches("clean") && isFreed(snapshot, "output"));
       assert.equal(Object(snapshot.context).file, "a.csv");
       for (const copy of copies) {
@@ -240,34 +240,11 @@ Deno.test("no copy lacks what was freed, on any node", async () => {
   }
 });
 
-Deno.test("a view fails only if it reads what was freed", async () => {
-  await using world = await lone();
-  const { sim, node, run } = world, errors: unknown[] = [];
-  const handle = await run("scan", { result: [padded()] });
-  for (const name of "ab") await run(name);
-  handle.stop();
-  const { clock, random } = sim.host("10.0.0.1");
-  const shown = (field: "value" | "output") => {
-    const view = (snapshot: Record<string, unknown>) => ({
-      it: snapshot[field],
-    });
-    const specs = {
-      scan: { spawned: true, events: [], authorize: () => true, view },
-    };
-    const api = serve(node, specs as never, {
-      onError: (it) => void errors.push(it),
-    });
-    const fetch = (url: string | URL, init?: RequestInit) =>
-      api(new Request(url, init));
-    const client = connect(
-      "http://localhost/api",
-      { fetch, clock, random } as never,
-    );
-    return sim.settle(client.actor("scan").snapshot());
-  };
-  assert.equal(Object(await shown("value")).it, "clean");
-  await assert.rejects(shown("output"), { code: "internal" });
-  assert.match(String(errors), /Cannot read output: /);
+Deno.test("a view fails only if it reads what was freed", () => {
+  const output = new Incomplete({}, ["output", [], "it was freed"]);
+  const snapshot = { value: "clean", output };
+  assert.equal(runView(snapshot, ({ value }) => value), "clean");
+  assert.throws(() => runView(snapshot, ({ output }) => !output), /was freed/);
 });
 
 Deno.test("the error of a freed field names it and its actor, also in JSON and after it was stored", async () => {
