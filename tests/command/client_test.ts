@@ -114,7 +114,7 @@ Deno.test(
         '{"type":"chat","text":"é\u2028"}\r\n\n{"type":"chat","text":"b"}\n@file';
       assert.match(
         await publish(input, "-"),
-        /^2 error: Cannot publish line 4/,
+        /^2 error: Cannot parse line 4/,
       );
       assert.deepEqual(heard, ["é\u2028", "b"]);
       assert.match(
