@@ -44,13 +44,24 @@ type Table = ReadonlyMap<string, unknown>;
 /** Undefined if it is too large, or has keys that no path can name. */
 function tableOf(value: object): Table | undefined {
   const keys = value instanceof Map ? [...value.keys()] : Object.keys(value);
-  const isNamed = (key: unknown): boolean =>
-    typeof key === "string" || typeof key === "number";
-  if (keys.length > entriesMax || !keys.every(isNamed)) return undefined;
-  return new Map(keys.map((key) => [
-    String(key),
-    value instanceof Map ? value.get(key) : fieldOf(value, key),
-  ]));
+  if (keys.length > entriesMax) return undefined;
+  const entries = keys.map((key): [string | undefined, unknown] =>
+    value instanceof Map
+      ? [keyName(key), value.get(key)]
+      : [key, fieldOf(value, key)]
+  );
+  const table = new Map(entries);
+  return table.has(undefined) ? undefined : table as Table;
+}
+
+/**
+ * The name of a map's entry in JSON and in paths: `tea`, `[1]` or `["1"]`. Undefined unless its key is a string or a number.
+ * As the name of a field, `1` would be sorted, and `$` or `…` would look like a placeholder.
+ */
+export function keyName(key: unknown): string | undefined {
+  if (typeof key === "number") return `[${key}]`;
+  if (typeof key !== "string") return undefined;
+  return /^(\d+|[$…]|\[.*)$/s.test(key) ? `[${JSON.stringify(key)}]` : key;
 }
 
 function listOf(value: object): readonly unknown[] | undefined {

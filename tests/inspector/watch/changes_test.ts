@@ -29,7 +29,7 @@ Deno.test("a change within a list, a record, a map or a set names the entry", ()
   assert.deepEqual(shown([0, 0, 1, 0], [2, 0, 1, 2]), ["it.0 0 2", "it.3 0 2"]);
   assert.deepEqual(
     shown(new Map([[7, ann]]), new Map([[7, { ...ann, x: 0 }]])),
-    ["it.7.x 1 0"],
+    ["it.[7].x 1 0"],
   );
   assert.deepEqual(shown(new Set(["a", "b"]), new Set(["b"])), ['it.0 "a" -']);
   assert.deepEqual(shown([[[[[1]]]]], [[[[[2]]]]]), ["it.0.0.0.0.0 1 2"]);
@@ -123,7 +123,7 @@ Deno.test("a node sends only the changed entry, unless the value is too large or
   const paths = (before: unknown, after: unknown) =>
     changesBetween({ it: before }, { it: after })
       .map(({ path }) => path.join("."));
-  assert.deepEqual(paths(new Map([[7, 1]]), new Map([[7, 2]])), ["it.7"]);
+  assert.deepEqual(paths(new Map([[7, 1]]), new Map([[7, 2]])), ["it.[7]"]);
   assert.deepEqual(paths(new Set([1, 2]), new Set([1, 3])), ["it.1"]);
   assert.deepEqual(paths(new Map([[ann, 1]]), new Map([[ann, 2]])), ["it"]);
   for (const [length, path] of [[10_000, "it.0"], [10_001, "it"]] as const) {

@@ -43,7 +43,7 @@ Deno.test("other values become placeholders", () => {
     [new Set([1, new Set()]), { "Set(2)": [1, { "Set(0)": [] }] }],
     [
       new Map<unknown, unknown>([["a", 1], [{}, 2], [3, new Map()]]),
-      { "Map(3)": { a: 1, "…": 2, "3": { "Map(0)": {} } } },
+      { "Map(3)": { a: 1, "[{}]": 2, "[3]": { "Map(0)": {} } } },
     ],
     [new RangeError("outer", { cause }), {
       error: "RangeError: outer",
@@ -257,4 +257,22 @@ Deno.test("any value becomes valid JSON of limited size", async () => {
     }),
     { numRuns: 2_000 },
   );
+});
+
+Deno.test("each entry of a map has a name of its own, and keeps its place", () => {
+  const keys = [2, "2", 1, "[1]", "$", null, "null", 1n, { a: 1 }, { a: 1 }, [
+    "x".repeat(99),
+  ], new Secret("hunter2")];
+  const json = jsonOf(new Map(keys.map((key, at) => [key, at])));
+  const entries = Object(JSON.parse(JSON.stringify(json)))["Map(12)"];
+  assert.deepEqual(Object.values(entries), [...keys.keys()]);
+  assert.deepEqual(Object.keys(entries), [
+    ...["[2]", '["2"]', "[1]", '["[1]"]', '["$"]', "[null]", "null", "[1n]"],
+    ...[
+      '[{"a":1}]',
+      '[{"a":1}] (2)',
+      `[["${"x".repeat(58)}…]`,
+      '["protected"]',
+    ],
+  ]);
 });
