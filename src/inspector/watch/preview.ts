@@ -6,14 +6,18 @@
 import {
   type AnyMachineSnapshot,
   type AnyStateMachine,
+  createMachine,
+  type InspectionEvent,
   transition,
 } from "xstate";
-import { transitionsFor } from "../../xstate/accessors.ts";
+import { transitionsOf } from "../../xstate/accessors.ts";
 import { previewReply } from "../../xstate/reply_hooks.ts";
 import type { AnyState, Logic } from "../../otp/mod.ts";
 import { reasonOf } from "../../protocol/general/reason.ts";
 import { chartOf, transitionId } from "../chart/chart.ts";
 import { changesBetween } from "./changes.ts";
+import { DryCopy } from "./dry_copy.ts";
+import { failureIn } from "./handler_failure.ts";
 import type { EventSchema, NoPreview, Preview, SentEvent } from "./source.ts";
 import { withLimit } from "../../xstate/microsteps.ts";
 import {
@@ -56,39 +60,100 @@ function predict(
   if (state.status !== "active") {
     return { reason: "This actor has ended already" };
   }
-  const machine = logic as unknown as AnyStateMachine;
-  const before = state as AnyMachineSnapshot;
-  const request = { ...event };
+  const copy = new DryCopy();
+  let preview: Preview | NoPreview, problem = "The context can't be copied";
+  try {
+    copy.of(state);
+    problem = "The event would fail";
+    preview = previewOn(copy, state as AnyMachineSnapshot, event);
+  } catch (error) {
+    preview = { reason: `${problem}: ${reasonOf(error)}` };
+  }
+  const failure = "reason" in preview ? preview.reason : preview.failure;
+  const reason = copy.obstacle ??
+    unreachable.find(([sign]) => failure?.includes(sign))?.[1];
+  return reason === undefined ? preview : { reason };
+}
+
+/** Parts of the errors that only a dry run has, since it has no parent and no store. */
+const unreachable = [
+  [
+    "'#_parent'",
+    "The actor would send to its parent, which a dry run can't reach",
+  ],
+  [
+    "Cannot enqueue a creation",
+    "The handler would create an actor, which a dry run can't do",
+  ],
+] as const;
+
+function previewOn(
+  copy: DryCopy,
+  live: AnyMachineSnapshot,
+  event: SentEvent,
+): Preview {
+  const before = copy.of(live), request = { ...event };
   if (!("reply" in request)) {
     Object.defineProperty(request, "reply", { value: previewReply });
   }
   const postpones = postponesOf(before as never, request) ?? [];
-  try {
-    const step = () => transition(machine, withLimit(before), request);
-    const isPostponed = postpones.length > 0;
-    const taken = isPostponed ? postpones : transitionsFor(before, request);
-    const [after, actions] = isPostponed
-      ? redirected(before, postpones, step)
-      : step();
-    return {
-      value: after.value,
-      fired: taken.flatMap((each) => transitionId(each as never) ?? []),
-      actions: (actions as readonly Action[]).filter((action) =>
+  const isPostponed = postpones.length > 0;
+  let taken: readonly unknown[] | undefined = isPostponed
+    ? postpones
+    : undefined;
+  const logic = dryLogic(before, copy, (selected) => taken ??= selected);
+  const step = () => transition(logic, withLimit(before), request);
+  const [after, all] = isPostponed
+    ? redirected(before, postpones, step)
+    : step();
+  const actions = all as readonly Action[], failure = failureIn(actions);
+  return {
+    value: after.value,
+    fired: (taken ?? []).flatMap((each) => transitionId(each as never) ?? []),
+    actions: failure !== undefined
+      ? []
+      : actions.filter((action) =>
         Object(action).exec !== postponeTransition.actions
       ).map(nameOf),
-      sends: (actions as readonly Action[]).flatMap((action) =>
-        sendOf(action) ?? []
-      ),
-      changes: changesBetween(before.context, after.context),
-      ...isPostponed && { isPostponed },
-    };
-  } catch (error) {
-    // XState's `transition` runs the machine without a parent, so `sendParent` throws only here.
-    const reason = reasonOf(error).includes("'#_parent'")
-      ? "The actor would send to its parent, which a dry run can't reach"
-      : `The event would fail: ${reasonOf(error)}`;
-    return { reason };
-  }
+    sends: actions.flatMap((action) => sendOf(action) ?? []),
+    changes: changesBetween(live.context, copy.restored(after.context)),
+    ...failure !== undefined && { failure },
+    ...isPostponed && { isPostponed },
+  };
+}
+
+/**
+ * The machine for XState's `transition`, which creates an actor as `self`, and one for each new child. Their entry actions
+ * would run on a context that is written as an object, which the live actors of the same machine share.
+ */
+function dryLogic(
+  before: AnyMachineSnapshot,
+  copy: DryCopy,
+  onMicrostep: (selected: readonly unknown[]) => void,
+): AnyStateMachine {
+  const { machine } = before;
+  const inspect = (seen: InspectionEvent): void => {
+    if (seen.type === "@xstate.microstep") onMicrostep(transitionsOf(seen));
+    if (seen.type !== "@xstate.actor") return;
+    const child: { logic: AnyStateMachine } = Object(seen.actorRef);
+    const { config, implementations } = child.logic;
+    if (!chartOf(child.logic as never) || typeof config.context !== "object") {
+      return;
+    }
+    const context = copy.of(config.context);
+    child.logic = createMachine(
+      { ...config, context },
+      implementations as never,
+    );
+  };
+  const step: AnyStateMachine["transition"] = (snapshot, event, scope) => {
+    scope.system.inspect(inspect);
+    return machine.transition(snapshot, event, scope);
+  };
+  return Object.create(machine, {
+    getInitialSnapshot: { value: () => before },
+    transition: { value: step },
+  });
 }
 
 type Stepped = readonly [AnyMachineSnapshot, readonly unknown[]];
