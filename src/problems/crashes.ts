@@ -23,13 +23,25 @@ export const attemptsMin = 5;
 /** For how long crashes must recur to be shown as a loop, in ms. */
 export const loopMs = 60_000;
 
+/** If more actors of a type keep failing, nobody asks each whether it has recovered, and their problem ends by time. */
+export const failingMax = 20;
+
+/** The actors whose work has kept failing, and when the latest did. */
+interface Failing {
+  readonly actors: Set<string>;
+  readonly atMs: number;
+}
+
 export function noteCrashes(
   problems: Problems,
 ): (event: Crashed | Restarted | Suspended) => void {
   /** Waits for the restart of its spawned actor. A child whose error the machine handles has none. */
   let pending: { actor: string; loop: Finding } | undefined;
+  const failing = new Map<string, Failing>();
   return (event) => {
-    if (event.type === "actor_suspended") return suspended(event, problems);
+    if (event.type === "actor_suspended") {
+      return suspended(event, problems, failing);
+    }
     if (event.type === "actor_restarted") {
       if (pending?.actor !== event.actor) return;
       problems.raise(pending.loop);
@@ -82,7 +94,11 @@ function loopOf(event: Crashed): Finding | undefined {
   };
 }
 
-function suspended(event: Suspended, problems: Problems): void {
+function suspended(
+  event: Suspended,
+  problems: Problems,
+  failing: Map<string, Failing>,
+): void {
   const { actor, reason, restartInMs } = event, failure = failures.get(event);
   const { type, work, attempt = 0 } = failure ?? {};
   const about: About = { part: "next_attempt", actor };
@@ -98,14 +114,20 @@ function suspended(event: Suspended, problems: Problems): void {
   }
   problems.raise({ kind: "code_failed", ...next, ...originOf(failure) });
   if (attempt < attemptsMin) return;
+  const id = retriesId(type, work ?? ""), before = failing.get(id);
+  const hasExpired = !before || event.atMs - before.atMs > 2 * lastingMs;
+  const actors = hasExpired ? new Set<string>() : before.actors;
+  if (actors.size <= failingMax) actors.add(actor);
+  failing.set(id, { actors, atMs: event.atMs });
   problems.raise({
+    failing: actors,
     kind: "work_failing",
     about: { part: "work", type },
     cause: { code: "retrying", reason },
     bucket: `type ${type}`,
     holdsMs: Math.min(restartInMs, lastingMs),
     continues: attempt > attemptsMin,
-    ...work !== undefined && { id: retriesId(type, work), graceMs: loopMs },
+    ...work !== undefined && { id, graceMs: loopMs },
   });
 }
 

@@ -5,7 +5,7 @@
  */
 import assert from "node:assert/strict";
 import { type Node, problemsOf, startNode } from "rookery";
-import { MemoryStore } from "rookery/durable";
+import { fromSteps, MemoryStore } from "rookery/durable";
 import { simulation } from "rookery/sim";
 import { assign, createMachine, fromPromise } from "xstate";
 
@@ -172,4 +172,67 @@ Deno.test("a request that has crashed its step succeeds under its id after the f
   await assert.rejects(pay("first"), /no currency/);
   hasBug = false;
   assert.deepEqual(Object(await pay("first")).context, { isPaid: true });
+});
+
+for (const [kind, options] of Object.entries({
+  durable: {},
+  saved: { store: { everyMs: 1_000 } },
+})) {
+  Deno.test(`work keeps failing only until the last ${kind} actor has recovered`, async () => {
+    const { sim, start, problems } = site();
+    await using node = await start();
+    const down = new Set(["1", "2"]);
+    const src = fromPromise(({ input }: { input: string }) =>
+      down.has(input) ? Promise.reject(new Error("No bank")) : Promise.resolve()
+    );
+    node.host(
+      "order",
+      createMachine({
+        initial: "open",
+        states: {
+          open: { on: { pay: "paying" } },
+          paying: {
+            invoke: { src, input: ({ event }) => event.key },
+            on: { cancel: "open" },
+          },
+        },
+      }),
+      options as never,
+    );
+    const isFailingAfter = async (ms: number): Promise<boolean> => {
+      await sim.advanceAsync(ms);
+      return (await problems(node)).some((it) => it.endsWith("work_failing"));
+    };
+    for (const key of down) node.actor("order", key).send({ type: "pay", key });
+    assert(await isFailingAfter(20_000));
+    down.delete("1");
+    assert(await isFailingAfter(20_000));
+    node.actor("order", "2").send({ type: "cancel" });
+    assert(!await isFailingAfter(1_000));
+  });
+}
+
+Deno.test("an actor that has given up has no next attempt, and hasn't recovered", async () => {
+  const { sim, start } = site();
+  await using node = await start();
+  const sale = fromSteps(async ({ step }) => {
+    await step("look", () => 0);
+    throw new Error("Sold out");
+  });
+  node.host("sale", sale, { work: { sale: { attempts: 2, pauseMs: 1 } } });
+  node.host(
+    "order",
+    createMachine({
+      invoke: { src: fromPromise(() => Promise.reject(new Error("No bank"))) },
+    }),
+  );
+  const subjectsAfter = async (type: string, ms: number): Promise<string> => {
+    await sim.settle(node.actor(type, "1").create());
+    await sim.advanceAsync(ms);
+    return (await sim.settle(problemsOf(node))).map((it) => it.subject).join();
+  };
+  assert.doesNotMatch(await subjectsAfter("sale", 1_000), /next attempt/);
+  const parked = await subjectsAfter("order", 520_000);
+  assert.match(parked, /work of order/);
+  assert.doesNotMatch(parked, /next attempt/);
 });

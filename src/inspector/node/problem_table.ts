@@ -8,6 +8,7 @@ import { type CurrentProblem, groupsOf } from "../../problems/table.ts";
 import type { Clock } from "../../ports/world.ts";
 import type { ProblemLink, ProblemTable } from "../watch/problems.ts";
 import { isParking } from "../../problems/detectors/recoveries.ts";
+import { lengthText } from "../../protocol/general/length_text.ts";
 import { textOf } from "../../problems/wording.ts";
 
 /** Most rows of a node. Each viewer asks for them every few seconds. */
@@ -53,8 +54,8 @@ function textAt(problem: CurrentProblem, wallMs: number): string {
   return restartInMs > 0
     ? textOf({ ...cause, restartInMs })
     : `was due ${
-      -restartInMs / 1_000
-    } s ago, after this failure: ${cause.reason}`;
+      lengthText(-restartInMs)
+    } ago, after this failure: ${cause.reason}`;
 }
 
 /** Lists the first row of each group before the second of any, so that noise of one kind hides no other. */

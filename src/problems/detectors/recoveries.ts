@@ -1,15 +1,16 @@
 /**
- * Ends the problems that say that a durable actor is parked, or will try again, once the store says otherwise. No event
- * reports that, and the actor may have recovered on another node.
+ * Ends the problems that say that an actor is parked, will try again or keeps failing, once that is no longer so. No event
+ * reports that, and a durable actor may have recovered on another node.
  *
  * @module
  */
 import type { Waiting } from "../../api/durable_waiting.ts";
 import { inTime } from "../../ports/in_time.ts";
 import type { Clock } from "../../ports/world.ts";
+import { failingMax } from "../crashes.ts";
 import type { Cause, Finding } from "../finding.ts";
 import type { Problems } from "../table.ts";
-import type { DurableState } from "./sources.ts";
+import type { Sources } from "./sources.ts";
 
 /** Most problems that one check compares with the store. */
 const checkedMax = 100;
@@ -20,31 +21,46 @@ const waitMs = 500;
 export class Recoveries {
   readonly #problems: Problems;
   readonly #clock: Clock;
+  readonly #sources: Sources;
   #checking: Promise<void> | undefined;
 
-  constructor(problems: Problems, clock: Clock) {
+  constructor(problems: Problems, clock: Clock, sources: Sources) {
+    this.#sources = sources;
     this.#problems = problems;
     this.#clock = clock;
   }
 
-  async check(source: DurableState): Promise<void> {
+  async check(): Promise<void> {
     const all = this.#problems.list().filter(isAboutRecovery);
     if (all.length === 0) return;
     this.#checking ??= Promise.all(
-      all.slice(0, checkedMax).map((it) => this.#endIfOver(it, source)),
+      all.slice(0, checkedMax).map((it) => this.#endIfOver(it)),
     ).then(() => this.#checking = undefined);
     await inTime(this.#clock, waitMs, this.#checking);
   }
 
-  async #endIfOver(
-    { kind, about, cause }: Finding,
-    source: DurableState,
-  ): Promise<void> {
-    if (!("actor" in about)) return;
-    const waiting = await source.waiting(about.actor.replace(/^actors\//, ""));
-    if (!waiting || !isOver(cause, waiting)) return;
-    // If the actor has failed again meanwhile, its problem has a new cause.
-    this.#problems.endIf(kind, (it) => it.cause === cause);
+  async #endIfOver(problem: Finding): Promise<void> {
+    const { kind, about, cause, failing } = problem;
+    const actors = failing ?? ("actor" in about ? [about.actor] : []);
+    for (const actor of actors) {
+      if (!await this.#isOverFor(actor, cause)) return;
+    }
+    // If an actor has failed again meanwhile, its problem has a new cause.
+    const isSame = (it: Finding): boolean => it.cause === cause;
+    if (!this.#problems.list().some(isSame)) return;
+    this.#problems.endIf(kind, isSame, failing && { code: "recovered" });
+    failing?.clear();
+  }
+
+  async #isOverFor(actor: string, cause: Cause): Promise<boolean> {
+    const [place, type = ""] = actor.split("/"),
+      id = actor.slice(place!.length + 1);
+    const { durable, keyed } = this.#sources;
+    if (place === "keyed") {
+      return keyed.saving.get(type)?.().hasRecovered(id) ?? false;
+    }
+    const waiting = await durable.source?.waiting(id);
+    return waiting !== undefined && isOver(cause, waiting);
   }
 }
 
@@ -54,6 +70,7 @@ export function isParking({ kind, cause }: Finding): boolean {
 }
 
 function isAboutRecovery(problem: Finding): boolean {
+  if (problem.failing) return problem.failing.size <= failingMax;
   return isParking(problem) ||
     problem.kind === "code_failed" && problem.cause.code === "suspended";
 }
@@ -61,8 +78,13 @@ function isAboutRecovery(problem: Finding): boolean {
 function isOver(cause: Cause, waiting: Waiting): boolean {
   // These two hide what else the actor waits for.
   if (waiting.for === "store" || waiting.for === "version") return false;
-  if (cause.code !== "suspended") return waiting.for !== "operator";
-  if (waiting.for === "operator") return true;
+  if (cause.code === "crashed") return waiting.for !== "operator";
+  // An actor that is parked or has failed for good has no next attempt, but hasn't recovered.
+  const hasGivenUp = waiting.for === "operator" ||
+    waiting.for === "nothing" && waiting.error !== undefined;
+  if (hasGivenUp || waiting.for === "node" && cause.code === "retrying") {
+    return cause.code === "suspended";
+  }
   const steps = waiting.steps ?? [];
   return !("error" in waiting) && waiting.for !== "limit" &&
     !steps.some(({ status, error }) => status !== "done" && error);

@@ -47,6 +47,8 @@ export interface SavingState {
   /** The age of the oldest change that the store lacks. */
   readonly unsavedMs: number;
   unsavable(): readonly Unsavable[];
+  /** Whether an actor runs here, and none of its timers or work has failed. */
+  hasRecovered(id: string): boolean;
 }
 
 /** A saved actor whose state isn't serializable, or is too large. */
