@@ -8,7 +8,11 @@ import {
   crashEventType,
   kindOf,
   lastEventOf,
+  type Logic,
+  logicOf,
 } from "../../otp/mod.ts";
+import { originals } from "../../xstate/attached.ts";
+import { functionsIn } from "../../xstate/dropped_replies.ts";
 import type { Reproduction } from "./frame.ts";
 import { storedReply } from "./replies.ts";
 import { sourceOf } from "./source_text.ts";
@@ -22,6 +26,13 @@ interface State {
 
 /** A stack can have any text, and a test must not import code from that text or from the network. */
 const localFile = /^(?:file:\/\/)?\/(?![/\\])|^[a-z]:[/\\]/i;
+
+const earlierContext =
+  "context (as it was before the event, since the machine changes it in place)";
+
+/** Code such as `context.seen.add(id)` or `context.count++`. */
+const inPlace =
+  /\bcontext(\??\.[\w$]+|\[[^\]]*\])+\s*(\.(add|clear|delete|pop|push|reverse|set|shift|sort|splice|unshift)\(|\+\+|--|[-+*/|&?]*=(?!=))|(\+\+|--|delete )context\b/;
 
 /** Returns a sentence if there is no test. `library` is as in `CrashReport`. */
 export function reproductionOf(
@@ -42,6 +53,10 @@ export function reproductionOf(
   const file = machineFileIn(stack, library);
   return {
     ...source,
+    ...changesInPlace(logicOf(ref)) && {
+      code: `${source.code}\nfillIn("${earlierContext}", context);`,
+      gaps: [earlierContext, ...source.gaps],
+    },
     ...file !== undefined && localFile.test(file) && !isMainFile(file) &&
       { file },
     children: Object.keys(children).slice(0, 10),
@@ -51,6 +66,17 @@ export function reproductionOf(
       ) => [id, states.map((state) => state.id)]),
     ),
   };
+}
+
+/** Nothing keeps a copy of the context before a step, so only the machine's code shows that the step may have changed it. */
+function changesInPlace(logic: Logic): boolean {
+  const { config, implementations: { actions, guards } } = Object(logic);
+  const own = (value: object): object[] => functionsIn(value, 10_000, false);
+  // A built-in action such as `assign` has the program's functions as its fields.
+  return own([config, actions, guards]).flatMap((it) => [it, ...own({ ...it })])
+    .some((it) =>
+      inPlace.test(Function.prototype.toString.call(originals.get(it) ?? it))
+    );
 }
 
 /** The event of a request gets a `reply` that does nothing. Reading the real one would be a promise to answer. */

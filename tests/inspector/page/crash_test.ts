@@ -59,8 +59,10 @@ Deno.test("a copied test type-checks, and fails with the error of its crash or s
   assert.match(errors.login!, /Replace fillIn.* for context.url/);
   assert.match(errors.provided!, /Export the result of provide\(\)/);
   assert.match(errors.hidden!, /export the machine `hidden`/);
+  assert.match(errors.once!, /context \(as it was before the event/);
+  assert.match(errors.queue!, /changes its context in place/);
   assert.equal(errors.fixed, undefined);
-  assert.deepEqual(Object.keys(notes), ["service", "login"]);
+  assert.deepEqual(Object.keys(notes), ["once", "service", "login"]);
   assert.match(
     notes.login!,
     /url \(a URL that may have a secret\), context.key \(Uint8Array\(2 bytes\), hidden because bytes may be a key\)/,

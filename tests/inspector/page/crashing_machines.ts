@@ -4,7 +4,7 @@
  * @module
  */
 // deno-lint-ignore-file no-explicit-any
-import { type AnyStateMachine, createMachine } from "xstate";
+import { type AnyStateMachine, assign, createMachine } from "xstate";
 
 interface Step {
   readonly context: any;
@@ -21,6 +21,27 @@ function crashing(
   };
   return createMachine({ id, context, on: { go: { actions: check } } });
 }
+
+/** Its second run finds the id, and changes nothing. */
+export const once: AnyStateMachine = createMachine({
+  id: "once",
+  context: () => ({ seen: new Set<number>() }),
+  on: {
+    go: {
+      actions: assign(({ context }) => {
+        if (context.seen.has(1)) return {};
+        context.seen.add(1);
+        throw new Error("once is wrong");
+      }),
+    },
+  },
+});
+
+export const queue: AnyStateMachine = crashing(
+  "queue",
+  { jobs: ["bad", "good"] },
+  ({ context: { jobs } }) => jobs.shift() === "bad",
+);
 
 const item = { id: 1 }, strange = "*/ `${x}` </script>\n\u2028";
 
@@ -142,6 +163,8 @@ export const cases = {
       }),
     },
   },
+  once: { machine: once, event },
+  queue: { machine: queue, event },
   large: { machine: large, event },
   shared: { machine: shared, event },
   request: { machine: request, event },

@@ -57,10 +57,11 @@ function textOf(
   const lines = [
     `import assert from "node:assert/strict";`,
     `import { test } from "node:test";`,
+    `import { inspect } from "node:util";`,
     `import { type AnyStateMachine, createActor } from "xstate";`,
     file === undefined
       ? `\nconst file = {}; // import * as file from "./machine.ts";`
-      : `import * as file from ${json(file)};`,
+      : `// The file of the code that threw. If another one has the machine, import that.\nimport * as file from ${json(file)};`,
     ``,
     ...gaps.length > 0 ? [fillInText] : [],
     code,
@@ -93,6 +94,8 @@ function textOf(
     `  const actor = createActor(machine, { snapshot });`,
     `  let crash: { error: unknown } | undefined;`,
     `  actor.subscribe({ error: (error) => crash = { error } });`,
+    `  const textOf = () => inspect(context, { depth: null, maxArrayLength: null });`,
+    `  const before = textOf();`,
     `  actor.start();`,
     `  actor.send(event);`,
     `  actor.stop();`,
@@ -106,10 +109,14 @@ function textOf(
       ]
       : [],
     `  if (crash) throw crash.error;`,
+    `  assert(textOf() === before, ${json(inPlaceAdvice)});`,
     `});`,
   ];
   return `${lines.join("\n")}\n`;
 }
+
+const inPlaceAdvice =
+  "The step changes its context in place, so the copy may have the change of the step that crashed. Undo that in `context`, and delete this check";
 
 const fillInText = `const missing: string[] = [];
 
