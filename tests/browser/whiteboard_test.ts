@@ -110,6 +110,20 @@ Deno.test({
   });
 
   await t.step("typing that crosses on its way is kept whole", async () => {
+    // The other's edit leaves a caret between the same letters.
+    const field = two.getByRole("textbox");
+    await one.getByRole("textbox").fill("mn");
+    await expectTexts(two, ["mn"]);
+    await field.press("Home");
+    await field.press("ArrowRight");
+    for (const [text, caret] of [["mn!", 1], ["> mn!", 3]] as const) {
+      await one.getByRole("textbox").fill(text);
+      await expectTexts(two, [text]);
+      assert.equal(
+        await field.evaluate((it) => Object(it).selectionStart),
+        caret,
+      );
+    }
     await one.getByRole("textbox").fill("a");
     await expectTexts(two, ["a"]);
     await two.getByText("User 1 is typing").waitFor({ state: "detached" });
@@ -264,6 +278,12 @@ Deno.test({
       await post(one, "full", "name=b", [...more, copy]),
       [...Array(199).fill(200), 409, 409],
     );
+    const late = await enter(browser, "Late", "full");
+    await late.locator(".note").nth(199).waitFor();
+    await late.mouse.dblclick(700, 400);
+    await late.getByRole("alert").getByText("The board is full").waitFor();
+    await look(late, "whiteboard-full");
+    await late.close();
   });
 
   await t.step("a name that the server would refuse isn't used", async () => {

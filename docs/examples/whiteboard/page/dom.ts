@@ -19,6 +19,7 @@ declare global {
   }
   interface HTMLTextAreaElement {
     readonly value: string;
+    readonly selectionStart: number;
     readonly selectionEnd: number;
     setSelectionRange(start: number, end: number): void;
   }

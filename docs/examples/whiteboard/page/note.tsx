@@ -38,6 +38,15 @@ export function focusWhenShown(id: string, caret: number): void {
   awaited = { id, caret };
 }
 
+/** A caret behind the change moves with the text after it. */
+function movedCaret(caret: number, before: string, after: string): number {
+  let same = 0;
+  while (same < caret && before[same] === after[same]) same++;
+  return same === caret
+    ? caret
+    : Math.max(same, caret + after.length - before.length);
+}
+
 export function StickyNote(
   { id, note, send }: { id: string; note: Note; send: (edit: Edit) => void },
 ): ReactNode {
@@ -53,6 +62,19 @@ export function StickyNote(
     field.current!.focus();
     field.current!.setSelectionRange(awaited.caret, awaited.caret);
   }, []);
+
+  // A browser puts the caret at the end of a text that someone else has changed.
+  const { value: shown = note.text, selectionStart = 0, selectionEnd = 0 } =
+    field.current ?? {};
+  useLayoutEffect(() => {
+    if (shown === note.text) return;
+    const place = (caret: number): number =>
+      movedCaret(caret, shown, note.text);
+    field.current!.setSelectionRange(
+      place(selectionStart),
+      place(selectionEnd),
+    );
+  });
 
   function write({ value: text, selectionEnd }: HTMLTextAreaElement): void {
     copyId.current ||= newId();
