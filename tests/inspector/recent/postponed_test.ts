@@ -33,7 +33,9 @@ for (const kind of kinds) {
     const ask = (n: number, timeoutMs: number): Promise<string> =>
       actor.ask({ type: "buy", n }, { timeoutMs })
         .catch((error: { code: string }) => error.code);
-    const asks = [ask(1, 1_000), ask(2, 60_000), ask(3, 60_000)];
+    const asks = [ask(1, 1_000)];
+    await sim.advanceAsync(10);
+    asks.push(ask(2, 60_000), ask(3, 60_000));
     await sim.advanceAsync(3_000);
     const waiting = await recent(cluster, "shop");
     assert.equal(waiting.match(/buy +postponed in closed/g)?.length, 3);
@@ -43,6 +45,9 @@ for (const kind of kinds) {
     );
     assert.match(waiting, /: shop(\/1)? has 2 "buy" postponed, since 20/);
     assert.doesNotMatch(await recent(cluster, "other"), /postponed/);
+    assert.match(await recent(cluster, '"n":3'), /has 2 "buy" postponed/);
+    assert.match(await recent(cluster, '"n":2'), /has 2 "buy" postponed/);
+    assert.doesNotMatch(await recent(cluster, '"n":1'), /has 2 "buy"/);
 
     actor.send({ type: "quit" });
     const codes = await sim.settle(Promise.all(asks));

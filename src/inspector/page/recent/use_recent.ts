@@ -34,7 +34,6 @@ export function useRecent(
   useUpdates(
     async () => {
       const held = isHeld ? known.answer : undefined;
-      if (held && !known.latest?.nodes.some((it) => "postponed" in it)) return;
       const found = await askForRecent(query);
       if (wanted.current !== key) return;
       latest.value = "status" in found
