@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { fromHandlers } from "rookery";
 import { createMachine } from "xstate";
 import { type ChartNode, chartOf } from "../../../src/inspector/chart/chart.ts";
 import { StateTree } from "../../../src/inspector/chart/state_tree.ts";
@@ -381,3 +382,14 @@ function lineText({ glyph, trigger, note }: Line): string {
   const text = [trigger, note].filter((part) => part !== undefined).join(" ");
   return trigger === undefined && glyph ? `${glyph}: ${text}` : text;
 }
+
+Deno.test("no arrow runs through the rows of a state that it enters", async () => {
+  const run = () => Promise.resolve();
+  for (const work of [
+    { pay: run, refund: run },
+    { a: run, b: run, recalculate: run },
+  ]) {
+    const logic = fromHandlers({ context: {}, handlers: { hold() {} }, work });
+    assert.deepEqual(overlapsIn(await layout(chartOf(logic as never)!)), []);
+  }
+});

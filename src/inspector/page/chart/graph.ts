@@ -108,6 +108,9 @@ export function graphOf(
       };
     }
     const hasRing = drawn.some((arrow) => isFromInside(arrow, node));
+    // Arrows enter at the top, so the states inside move to the right of the rows.
+    const isEntered = direction === "DOWN" && rows.length > 0 &&
+      drawn.some(({ from, to }) => ![from, to].includes(node) && tree.isInside(from, node) !== tree.isInside(to, node));
     return {
       id,
       children: [
@@ -115,7 +118,7 @@ export function graphOf(
         ...node.states.map(boxOf),
       ],
       layoutOptions: {
-        "elk.padding": paddingOf(rows, !parent, isOverview),
+        "elk.padding": paddingOf(rows, !parent, isOverview, isEntered ? width : 0),
         "elk.nodeSize.constraints": "MINIMUM_SIZE",
         // ELK turns the result if the direction is RIGHT, but not this option.
         "elk.nodeSize.minimum": direction === "RIGHT"
@@ -193,6 +196,7 @@ function paddingOf(
   rows: readonly Line[],
   isRoot: boolean,
   isOverview: boolean,
+  leftMin: number,
 ): string {
   const { inset } = isOverview ? measures.overview : measures;
   const height = rows.length * measures.rowHeight;
@@ -200,7 +204,7 @@ function paddingOf(
     const top = height === 0 ? 8 : height + 24;
     return `[top=${top},left=${inset.left},bottom=8,right=8]`;
   }
-  return `[top=${inset.top + height},left=${inset.left},` +
+  return `[top=${inset.top + height},left=${Math.max(inset.left, leftMin)},` +
     `bottom=${inset.bottom},right=${inset.right}]`;
 }
 
