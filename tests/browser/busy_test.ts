@@ -41,7 +41,12 @@ Deno.test({ name: "the view of the busiest actors", ignore }, async (test) => {
   // Time passes only in the actors, so the figures are the same on a busy machine.
   let atMs = 0;
   const nowMs = () => atMs, later = () => () => {};
-  replaceStopwatch(node, { nowMs, cpuMs: nowMs, later });
+  const overloads = () => [{
+    actor: `cart/${markup}`,
+    servedPerSecond: 48,
+    refusedPerSecond: 212,
+  }];
+  replaceStopwatch(node, { nowMs, cpuMs: nowMs, later, overloads });
   replaceStopwatch(shown.node, { nowMs: () => 0, cpuMs: () => 0, later });
   const cart = createMachine({
     on: { "*": { actions: ({ event }) => atMs += event.ms ?? 0 } },
@@ -89,6 +94,7 @@ Deno.test({ name: "the view of the busiest actors", ignore }, async (test) => {
       node.name,
       `cart/${markup} 75 %`,
     ]);
+    await view.getByText(/on west.* is overloaded: it takes 48 /).waitFor();
     assert.deepEqual(await violations(page, "desktop"), []);
     await visit.screenshot("busy");
   });

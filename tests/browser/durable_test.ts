@@ -142,7 +142,7 @@ Deno.test({
       await rows.nth(1).getByText("no bank").waitFor();
       await visit.screenshot("durable");
       await page.getByRole("button", { name: "Retry now: order/1234" }).click();
-      await waitForNotification(page, "order/1234 continues");
+      await waitForNotification(page, "order/1234 is retried");
       await shown.node.actor("order", "1234")
         .waitFor((state) => state.matches("paid"), patiently);
       await rows.getByText("no bank").waitFor({ state: "detached" });

@@ -25,7 +25,7 @@ export function rootAndWitnessOf(
 
 export function replaceStopwatch(
   node: Node,
-  time: Pick<StopwatchParts, "nowMs" | "cpuMs" | "later">,
+  time: Pick<StopwatchParts, "nowMs" | "cpuMs" | "later" | "overloads">,
 ): NodeStopwatch {
   const { root, witness } = rootAndWitnessOf(node);
   const tree = { root, closed: node.closed };

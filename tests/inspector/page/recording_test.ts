@@ -108,7 +108,7 @@ Deno.test("a moment is what its frames say one after another, wherever one comes
           const until = Math.max(ms, frames[0]!.atMs);
           const expected = frames.filter(({ atMs }) => atMs <= until)
             .reduce(apply, emptyMoment);
-          assert.deepEqual(seen(recording.at(ms)), seen(expected));
+          assert.deepEqual(seen(recording.at(until)), seen(expected));
           assert.equal(recording.at(ms).atMs, ms);
         }
       },
@@ -161,11 +161,9 @@ Deno.test("what is kept is bounded, and what is left is whole", () => {
   assert.equal(oldest.actors.size, 51);
   const number = fromMs! / 100;
   assert.equal(oldest.actors.get(`x:${1 + number % 50}`)!.events, number);
-  assert.deepEqual(
-    recording.at(fromMs! - 1).actors,
-    oldest.actors,
-    "earlier times show the first moment",
-  );
+  const earlier = recording.at(fromMs! - 1).actors;
+  assert.deepEqual([...earlier.keys()], [...oldest.actors.keys()]);
+  assert(earlier.values().every((it) => it.isUnrecorded && !("value" in it)));
 });
 
 Deno.test("facts of a large cluster leave room for everything else, and their traffic stays", () => {

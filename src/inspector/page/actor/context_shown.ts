@@ -6,6 +6,7 @@
 import { computed, type ReadonlySignal } from "@preact/signals";
 import type { Json } from "../../watch/frame.ts";
 import { detail, knownDetail, past, selected } from "../model.ts";
+import { recording } from "../timeline/playhead.ts";
 import { crashShown, history } from "../timeline/steps.ts";
 import { contextAt, type KnownContext } from "./context_at.ts";
 
@@ -17,7 +18,11 @@ export const contextShown: ReadonlySignal<Json | undefined> = computed(() => {
   if (atMs === undefined || id === undefined) return detail.value?.context;
   const known = knownContext(id, atMs);
   const steps = history.value?.steps.filter(({ to }) => to === id) ?? [];
-  return known && contextAt(known, steps, atMs);
+  // A later context leads back only through steps that the page has.
+  const isCovered = known && (known.atMs <= atMs ||
+    steps.some((step) => step.atMs <= atMs) ||
+    !history.value?.hasGaps && atMs >= recording.value.fromMs!);
+  return isCovered ? contextAt(known, steps, atMs) : undefined;
 });
 
 /** The context in the details of this actor, else that before its crash. */

@@ -5,9 +5,11 @@
  */
 import type { JSX } from "preact";
 import { useEffect } from "preact/hooks";
-import type { ActorRow } from "../../watch/frame.ts";
-import { node, selectedPath } from "../model.ts";
+import type { ActorRow, LifecycleEntry } from "../../watch/frame.ts";
+import { node, past, selectedPath } from "../model.ts";
+import { news, recording } from "../timeline/playhead.ts";
 import { rowShown } from "../timeline/steps.ts";
+import { timeText } from "../words/durations.ts";
 import { ActorCard } from "./actor_card.tsx";
 import { Chart } from "./chart.tsx";
 import { warmUp } from "./drawings.ts";
@@ -23,14 +25,28 @@ export function ChartView(): JSX.Element {
   return <MachineView key={place} row={row} chartKey={row.chart} />;
 }
 
+const endings: Partial<Record<LifecycleEntry["type"], string>> = {
+  completed: "finished",
+  stopped: "was stopped",
+  crashed: "crashed",
+};
+
 function NoActor(): JSX.Element {
   const path = selectedPath.value;
+  news.value;
+  const last = (past.value ?? recording.value).lifecycle
+    .findLast((entry) => entry.path === path);
+  const ending = last && endings[last.type];
   return (
     <div class="empty">
       <strong>
         {path === undefined ? "Select an actor" : `${path} is not running`}
       </strong>
-      {path !== undefined && <span>Its chart appears when it starts.</span>}
+      {path !== undefined && (
+        <span>
+          {ending ? `It ${ending} at ${timeText(last.atMs)}.` : "Its chart appears when it starts."}
+        </span>
+      )}
     </div>
   );
 }

@@ -15,11 +15,11 @@ export const factsNow: ReadonlySignal<number> = computed(() =>
   past.value ? past.value.factsAtMs ?? past.value.atMs : nowSlow.value
 );
 
-/** When the node sent the facts, if that was long before the shown moment. */
+/** When the node sent the facts, if that was long before or after the shown moment. */
 export const staleAtMs: ReadonlySignal<number | undefined> = computed(() => {
   if (!past.value) return undefined;
   const { atMs, factsAtMs } = past.value;
-  return factsAtMs !== undefined && atMs - factsAtMs > staleMs
+  return factsAtMs !== undefined && Math.abs(atMs - factsAtMs) > staleMs
     ? factsAtMs
     : undefined;
 });

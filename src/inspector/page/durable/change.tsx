@@ -11,6 +11,7 @@ import { about, link, node } from "../model.ts";
 import { askForDurable } from "../requests.ts";
 import { announce } from "../shell/announcements.ts";
 import { Icon } from "../shell/icons.tsx";
+import { Retry } from "./retry.tsx";
 
 interface ChangeProps {
   readonly actor: DurableActor;
@@ -26,26 +27,20 @@ export function Changes({ actor, onChange }: ChangeProps): JSX.Element | null {
   const canRetry = status === "parked" || waiting?.for === "retry" ||
     waiting?.crashes !== undefined ||
     waiting?.for === "nothing" && waiting.error !== undefined;
-  const change = async (what: "retry" | "delete") => {
+  // A retry that doesn't name a final failure would only replay it.
+  const blamed = waiting?.step;
+  const step = blamed?.isFinal && !blamed.canAccept ? blamed : undefined;
+  const remove = async (): Promise<void> => {
     isAsking.value = false;
-    const done = await askForDurable(node.peek(), { what, id });
+    const done = await askForDurable(node.peek(), { what: "delete", id });
     if ("answer" in done) {
-      announce(`${id} ${what === "retry" ? "continues" : "is deleted"}.`);
-      onChange(what);
+      announce(`${id} is deleted.`);
+      onChange("delete");
     } else announce(`${id}: ${done.reason}`, { isBad: true });
   };
   return (
     <>
-      {canRetry && (
-        <button
-          type="button"
-          aria-label={`Retry now: ${id}`}
-          onClick={() => change("retry")}
-        >
-          <Icon name="restart" />
-          Retry now
-        </button>
-      )}
+      {canRetry && <Retry id={id} step={step} onChange={() => onChange("retry")} />}
       {about.value.viewer.may.delete !== false && (
         <button
           type="button"
@@ -63,7 +58,7 @@ export function Changes({ actor, onChange }: ChangeProps): JSX.Element | null {
           about={id}
           warning="Its state and its history are erased, its work stops, and its timers never fire. The next event creates a new actor."
           verb="Delete"
-          confirm={() => change("delete")}
+          confirm={remove}
           cancel={() => isAsking.value = false}
         />
       )}

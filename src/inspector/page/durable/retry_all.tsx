@@ -82,7 +82,7 @@ export function RetryAll(
         <Confirmation
           title={`Retry ${countOf(count, "actor")}?`}
           about={scope.type}
-          warning="What has failed runs again at once. Keep this list open until all are retried."
+          warning="What has failed runs again at once, except for steps after whose failure a function has gone on. Keep this list open until all are retried."
           verb="Retry"
           confirm={run}
           cancel={() => phase.value = "idle"}

@@ -13,6 +13,7 @@ import {
   useState,
 } from "preact/hooks";
 import { isPaletteOpen } from "../shell/commands.ts";
+import { focusPanelIfLost } from "../shell/focus.ts";
 import { Icon, ToneMark } from "../shell/icons.tsx";
 import { countText } from "../words/durations.ts";
 import { toneOf } from "../words/tone.ts";
@@ -60,6 +61,7 @@ export function Palette(): JSX.Element {
     if (!item) return;
     close();
     item.run();
+    focusPanelIfLost();
   };
   const onKeyDown = (event: KeyboardEvent) => {
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];

@@ -11,6 +11,7 @@ import { withValue } from "../actor/context_at.ts";
 import { nowMs, selectedRow } from "../model.ts";
 import { announce } from "../shell/announcements.ts";
 import { QuietButton } from "../shell/buttons.tsx";
+import { focusPanelIfLost } from "../shell/focus.ts";
 import { Icon } from "../shell/icons.tsx";
 import { agoText } from "../words/durations.ts";
 import { FieldInput } from "./field_input.tsx";
@@ -71,6 +72,7 @@ function Form({ draft }: { readonly draft: Draft }): JSX.Element {
     const before = document.activeElement;
     return () => {
       if (before instanceof HTMLElement) before.focus();
+      focusPanelIfLost();
     };
   }, []);
   useLayoutEffect(() => {

@@ -27,6 +27,8 @@ export interface ActorHistory {
   readonly rows: readonly PastRow[];
   /** Only of the times when it was selected, and of the latest before. */
   readonly steps: readonly Step[];
+  /** Set if the server had forgotten some of its steps. */
+  readonly hasGaps?: true;
   /** A crash has the time of the step in which it happened. */
   readonly crashes: readonly CrashReport[];
   readonly restarts: readonly Restart[];
@@ -72,6 +74,9 @@ export class HistoryReader {
     const fresh = this.#isOwn(steps, detail?.id)
       ? steps.filter(({ number, atMs }) => this.#isNew(`${number} ${atMs}`))
       : [];
+    if (frame.missed && fresh.length > 0) {
+      this.history = { ...this.history, hasGaps: true };
+    }
     const isLater = Math.floor(this.history.steps.at(-1)?.atMs ?? 0) <=
       (fresh[0]?.atMs ?? 0);
     this.#append("steps", fresh);
