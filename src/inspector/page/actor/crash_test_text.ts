@@ -61,7 +61,9 @@ function textOf(
     `import { type AnyStateMachine, createActor } from "xstate";`,
     file === undefined
       ? `\nconst file = {}; // import * as file from "./machine.ts";`
-      : `// The file of the code that threw. If another one has the machine, import that.\nimport * as file from ${json(file)};`,
+      : `// The file of the code that threw. If another one has the machine, import that.\nimport * as file from ${
+        json(file)
+      };`,
     ``,
     ...gaps.length > 0 ? [fillInText] : [],
     code,

@@ -45,7 +45,11 @@ export function NextList(
       <h2>Next</h2>
       {steps.length === 0 && (
         <p class="hint">
-          {row.status !== "active" ? "It has ended." : valueShown.value === undefined ? "Its state at this time is not recorded." : "It accepts no events."}
+          {row.status !== "active"
+            ? "It has ended."
+            : valueShown.value === undefined
+            ? "Its state at this time is not recorded."
+            : "It accepts no events."}
         </p>
       )}
       <ul class="next bare">
