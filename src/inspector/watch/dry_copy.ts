@@ -7,6 +7,7 @@
  * @module
  */
 import { classOf } from "../../wire/values/classes.ts";
+import { SendTarget } from "../../xstate/accessors.ts";
 import { fieldOf } from "./differences.ts";
 import { isLogic } from "./json_value.ts";
 
@@ -123,7 +124,8 @@ function isConstant(value: object): boolean {
 }
 
 function isActor(value: object): value is { readonly send: unknown } {
-  return "send" in value && ("sessionId" in value || "_send" in value);
+  return "send" in value &&
+    ("sessionId" in value || value instanceof SendTarget);
 }
 
 /** Whether a class and its ancestors have no private fields, by prototype. */

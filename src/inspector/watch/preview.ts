@@ -3,14 +3,8 @@
  *
  * @module
  */
-import {
-  type AnyMachineSnapshot,
-  type AnyStateMachine,
-  createMachine,
-  type InspectionEvent,
-  transition,
-} from "xstate";
-import { transitionsOf } from "../../xstate/accessors.ts";
+import { type AnyMachineSnapshot, transition } from "xstate";
+import { dryLogic } from "../../xstate/dry_run.ts";
 import { previewReply } from "../../xstate/reply_hooks.ts";
 import type { AnyState, Logic } from "../../otp/mod.ts";
 import { reasonOf } from "../../protocol/general/reason.ts";
@@ -101,7 +95,7 @@ function previewOn(
   let taken: readonly unknown[] | undefined = isPostponed
     ? postpones
     : undefined;
-  const logic = dryLogic(before, copy, (selected) => taken ??= selected);
+  const logic = dryLogic(before, copy.of, (selected) => taken ??= selected);
   const step = () => transition(logic, withLimit(before), request);
   const [after, all] = isPostponed
     ? redirected(before, postpones, step)
@@ -120,40 +114,6 @@ function previewOn(
     ...failure !== undefined && { failure },
     ...isPostponed && { isPostponed },
   };
-}
-
-/**
- * The machine for XState's `transition`, which creates an actor as `self`, and one for each new child. Their entry actions
- * would run on a context that is written as an object, which the live actors of the same machine share.
- */
-function dryLogic(
-  before: AnyMachineSnapshot,
-  copy: DryCopy,
-  onMicrostep: (selected: readonly unknown[]) => void,
-): AnyStateMachine {
-  const { machine } = before;
-  const inspect = (seen: InspectionEvent): void => {
-    if (seen.type === "@xstate.microstep") onMicrostep(transitionsOf(seen));
-    if (seen.type !== "@xstate.actor") return;
-    const child: { logic: AnyStateMachine } = Object(seen.actorRef);
-    const { config, implementations } = child.logic;
-    if (!chartOf(child.logic as never) || typeof config.context !== "object") {
-      return;
-    }
-    const context = copy.of(config.context);
-    child.logic = createMachine(
-      { ...config, context },
-      implementations as never,
-    );
-  };
-  const step: AnyStateMachine["transition"] = (snapshot, event, scope) => {
-    scope.system.inspect(inspect);
-    return machine.transition(snapshot, event, scope);
-  };
-  return Object.create(machine, {
-    getInitialSnapshot: { value: () => before },
-    transition: { value: step },
-  });
 }
 
 type Stepped = readonly [AnyMachineSnapshot, readonly unknown[]];
