@@ -44,7 +44,9 @@ function NoActor(): JSX.Element {
       </strong>
       {path !== undefined && (
         <span>
-          {ending ? `It ${ending} at ${timeText(last.atMs)}.` : "Its chart appears when it starts."}
+          {ending
+            ? `It ${ending} at ${timeText(last.atMs)}.`
+            : "Its chart appears when it starts."}
         </span>
       )}
     </div>

@@ -110,7 +110,10 @@ export function graphOf(
     const hasRing = drawn.some((arrow) => isFromInside(arrow, node));
     // Arrows enter at the top, so the states inside move to the right of the rows.
     const isEntered = direction === "DOWN" && rows.length > 0 &&
-      drawn.some(({ from, to }) => ![from, to].includes(node) && tree.isInside(from, node) !== tree.isInside(to, node));
+      drawn.some(({ from, to }) =>
+        ![from, to].includes(node) &&
+        tree.isInside(from, node) !== tree.isInside(to, node)
+      );
     return {
       id,
       children: [
@@ -118,7 +121,12 @@ export function graphOf(
         ...node.states.map(boxOf),
       ],
       layoutOptions: {
-        "elk.padding": paddingOf(rows, !parent, isOverview, isEntered ? width : 0),
+        "elk.padding": paddingOf(
+          rows,
+          !parent,
+          isOverview,
+          isEntered ? width : 0,
+        ),
         "elk.nodeSize.constraints": "MINIMUM_SIZE",
         // ELK turns the result if the direction is RIGHT, but not this option.
         "elk.nodeSize.minimum": direction === "RIGHT"

@@ -40,7 +40,9 @@ export function Changes({ actor, onChange }: ChangeProps): JSX.Element | null {
   };
   return (
     <>
-      {canRetry && <Retry id={id} step={step} onChange={() => onChange("retry")} />}
+      {canRetry && (
+        <Retry id={id} step={step} onChange={() => onChange("retry")} />
+      )}
       {about.value.viewer.may.delete !== false && (
         <button
           type="button"

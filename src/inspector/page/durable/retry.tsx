@@ -42,7 +42,9 @@ interface RetryProps {
   readonly onChange: () => void;
 }
 
-export function Retry({ id, step, way, onChange }: RetryProps): JSX.Element | null {
+export function Retry(
+  { id, step, way, onChange }: RetryProps,
+): JSX.Element | null {
   const isAsking = useSignal(false), isSent = useSignal(false);
   if (!about.value?.viewer.may.restart || link.value !== "live") return null;
   const option = way ?? "step";
@@ -58,7 +60,9 @@ export function Retry({ id, step, way, onChange }: RetryProps): JSX.Element | nu
     isSent.value = false;
     const refusal = "answer" in done ? done.answer : done;
     if (refusal) announce(`${idText(id)}: ${refusal.reason}`, { isBad: true });
-    else announce(`${idText(id)} ${step ? doneText(step.name) : "is retried"}.`);
+    else {
+      announce(`${idText(id)} ${step ? doneText(step.name) : "is retried"}.`);
+    }
     onChange();
   };
   const onClick = ({ detail: clicks }: MouseEvent): void => {

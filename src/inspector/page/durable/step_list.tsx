@@ -78,7 +78,9 @@ export function StepList({ actor, onChange }: StepListProps): JSX.Element {
             {step.error !== undefined && (
               <span class="step-error">{step.error}</span>
             )}
-            {step.canRetry && <Retry id={id} step={step} onChange={onChange} way="step" />}
+            {step.canRetry && (
+              <Retry id={id} step={step} onChange={onChange} way="step" />
+            )}
             {step.canAccept && (
               <Retry id={id} step={step} onChange={onChange} way="accept" />
             )}

@@ -10,7 +10,9 @@ import {
 } from "../../watch/frame.ts";
 
 /** For example `open.bound` or `left.on, right.off`; the status of an actor without states. */
-export function stateOf({ value, status, isDisconnected, isUnrecorded }: ActorRow): string {
+export function stateOf(
+  { value, status, isDisconnected, isUnrecorded }: ActorRow,
+): string {
   if (isUnrecorded && value === undefined) return "not recorded";
   if (isDisconnected) return "disconnected";
   if (status === "error") return "crashed";
