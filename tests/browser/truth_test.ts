@@ -36,6 +36,7 @@ function fail(text: string): never {
 
 const cart = createMachine({
   id: "cart",
+  types: { context: {} as { items: Map<string, number>; log: string[] } },
   context: () => ({ items: new Map<string, number>(), log: [] as string[] }),
   initial: "open",
   states: {

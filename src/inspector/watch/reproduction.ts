@@ -71,7 +71,8 @@ export function reproductionOf(
 /** Nothing keeps a copy of the context before a step, so only the machine's code shows that the step may have changed it. */
 function changesInPlace(logic: Logic): boolean {
   const { config, implementations: { actions, guards } } = Object(logic);
-  const own = (value: object): object[] => functionsIn(value, 10_000, false);
+  const own = (value: object): readonly object[] =>
+    functionsIn(value, 10_000, false);
   // A built-in action such as `assign` has the program's functions as its fields.
   return own([config, actions, guards]).flatMap((it) => [it, ...own({ ...it })])
     .some((it) =>

@@ -163,7 +163,7 @@ Deno.test("a preview changes no actor, whatever a guard or an assign changes in 
     [(it) => it.tally.add(), ['tally: {"n":0} > {"n":1}']],
     [(it) => [it.bytes[0] = 1, it.floats[0] = 1, it.pattern.test("a")], []],
     [(it) => [it.url.pathname = "/b", it.registered.add(), it.day.year], []],
-    [(it) => it.child.getSnapshot().context.seen.push("x"), []],
+    [(it) => Object(it.child.getSnapshot().context).seen.push("x"), []],
     [(it) => assert(it.child.getSnapshot().matches({})), []],
     [(it) => it.child.send({ type: "note" }), uses("send of an actor")],
     [(it) => it.child.subscribe({}), uses("Actor.subscribe")],
@@ -238,9 +238,9 @@ Deno.test("a preview sees frozen constants and its own snapshot, and refuses a h
     }),
     on: {
       go: {
-        guard: ({ context }) => context.plan === free,
+        guard: ({ context }) => Object(context).plan === free,
         actions: assign({
-          paid: ({ self }) => self.getSnapshot().context.seats.length,
+          paid: ({ self }) => Object(self.getSnapshot().context).seats.length,
         }),
       },
     },
