@@ -9,6 +9,7 @@ import { watchedCallback } from "./async_callback.ts";
 import { crash } from "./crash.ts";
 import { explainFrozenWrite, inheritFreezing } from "./frozen_contexts.ts";
 import { type AnyRef, isWork, type Logic, replaceLogic } from "./logic.ts";
+import { followAction } from "./microsteps.ts";
 import type { Effects } from "./runner.ts";
 import { hooks } from "./step_hooks.ts";
 import { watchSteps } from "./steps.ts";
@@ -87,8 +88,10 @@ function subscribe(
 function holdEffects(actor: Ref, effects: Effects): void {
   const scope = actor._actorScope, { actionExecutor, emit } = scope;
   // See `watchActions` for why these have names.
-  const execute = (action: Action): void =>
+  const execute = (action: Action): void => {
+    followAction(actor, action);
     effects.execute(actor, action, actionExecutor);
+  };
   const emitHeld = (event: AnyEvent): void => effects.emit(actor, event, emit);
   scope.actionExecutor = execute;
   scope.emit = emitHeld;
@@ -121,6 +124,7 @@ function onHeld(
 function watchActions(actor: Ref): void {
   const scope = actor._actorScope, execute = scope.actionExecutor;
   const executor = (action: Action): void => {
+    followAction(actor, action);
     const { exec } = action;
     if (exec) {
       const watched: typeof exec = (info, params) => {

@@ -7,7 +7,7 @@
  * @module
  */
 // deno-lint-ignore-file no-explicit-any
-import { ignored } from "./microsteps.ts";
+import { wasIgnored } from "./microsteps.ts";
 import { onStepEnd } from "./step_ends.ts";
 import { hooks } from "./step_hooks.ts";
 import {
@@ -44,7 +44,7 @@ const LEARNED_MAX = 256;
 class RequestTypes {
   readonly offerReply = offerReply;
   readonly onStepEnd = onStepEnd;
-  readonly ignored = ignored;
+  readonly wasIgnored = wasIgnored;
   /** Whether it may answer a type that is not known as a request: with the option `to`, or within `enqueueActions`. */
   answersAny = false;
   /** For each type or wildcard that has a transition: whether one of those has the action `reply`. */

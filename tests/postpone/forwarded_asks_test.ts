@@ -1,7 +1,14 @@
 /** What a parent forwards is state of its children, and its `reply` is a late reply that any of them may call. */
 import assert from "node:assert/strict";
 import { reply } from "rookery";
-import { type AnyStateMachine, forwardTo, sendParent } from "xstate";
+import {
+  type AnyStateMachine,
+  enqueueActions,
+  forwardTo,
+  fromCallback,
+  sendParent,
+  sendTo,
+} from "xstate";
 import { findRefused } from "../../src/durable/operate/refused.ts";
 import { kinds, movingKinds, testKinds, upTo } from "./cluster.ts";
 import {
@@ -275,3 +282,49 @@ for (const fate of ["waits", "has ended"]) {
     },
   );
 }
+
+testKinds(
+  kinds,
+  "a forwarded ask is unhandled only if no actor has done more than forward it",
+  async (cluster) => {
+    const deaf = forwardTo("deaf"), relay = forwardTo("relay");
+    const taken = {
+      assigns: { actions: [log, deaf] },
+      acts: { actions: [() => {}, deaf] },
+      targets: { target: ".on", actions: deaf },
+      sendsAnother: { actions: [sendTo("eager", { type: "other" }), deaf] },
+      deafFirst: { actions: [deaf, forwardTo("eager")] },
+      deafLast: { actions: [forwardTo("eager"), deaf] },
+      toCallback: { actions: [forwardTo("callback"), deaf] },
+      delays: { actions: [forwardTo("deaf", { delay: 10 }), deaf] },
+      aboveRelay: { actions: [log, relay] },
+      buy: { actions: [deaf, forwardTo("shop")] },
+    };
+    const ignored = {
+      once: { actions: deaf },
+      twice: { actions: [deaf, relay] },
+      enqueues: { actions: enqueueActions(({ enqueue }) => enqueue(deaf)) },
+    };
+    const actors = {
+      deaf: machineOf({}),
+      eager: machineOf({ on: { "*": { actions: () => {} } } }),
+      callback: fromCallback(() => {}),
+      relay: machineOf({
+        invoke: { id: "deaf", src: machineOf({}) },
+        on: { "*": { actions: deaf } },
+      }),
+      shop: shop(log),
+    };
+    const { actor } = await cluster.run(machineOf({
+      invoke: Object.keys(actors).map((id) => ({ id, src: id })),
+      on: { ...taken, ...ignored },
+      initial: "on",
+      states: { on: {} },
+    }, actors));
+    for (const type of Object.keys({ ...taken, ...ignored })) {
+      const [outcome] = await cluster.outcomes([actor.ask({ type, n: 1 })]);
+      const status = Object(outcome).status ?? outcome;
+      assert.equal(status, type in taken ? "active" : "unhandled", type);
+    }
+  },
+);
