@@ -325,16 +325,20 @@ test(
   },
 );
 
-test(kinds, "an id must be a string that isn't empty", async (cluster) => {
-  const { actor, cents } = await withTill(cluster);
-  for (const id of ["", null, 81] as string[]) {
-    await assert.rejects(
-      cluster.settle(actor.ask({ type: "pay", cents: 5 }, { id })),
-      { name: "TypeError", message: /must be a string that isn't empty/ },
-    );
-  }
-  assert.equal(await cents(), 0);
-});
+test(
+  kinds,
+  "an id must be a string, and not the text of a missing value",
+  async (cluster) => {
+    const { actor, cents } = await withTill(cluster);
+    for (const id of ["", null, 81, "undefined", "null", `${{}}`] as string[]) {
+      await assert.rejects(
+        cluster.settle(actor.ask({ type: "pay", cents: 5 }, { id })),
+        { name: "TypeError", message: /must be a string that names it/ },
+      );
+    }
+    assert.equal(await cents(), 0);
+  },
+);
 
 test(
   movingKinds,

@@ -1,10 +1,11 @@
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
-import { postpone } from "rookery";
+import { ActorError, fromHandlers, postpone } from "rookery";
 import { connect } from "rookery/client";
 import { MemoryStore } from "rookery/durable";
 import { serve } from "rookery/serve";
 import { createMachine } from "xstate";
+import { outerError } from "../../src/protocol/messaging/request.ts";
 import { alone } from "../handlers/cases.ts";
 import { as, RestWorld, users } from "../http/rest_world.ts";
 import { type Cluster, kinds, name, testKinds } from "../postpone/cluster.ts";
@@ -96,6 +97,108 @@ testKinds(
   },
 );
 
+const vouchers = fromHandlers({
+  context: { n: 0 },
+  handlers: {
+    draw: ({ context }, { user }: any) => `${++context.n} for ${user}`,
+    paid: ({ context }) => ++context.n,
+    overdraw: ({ refuse }, { user }: any) => refuse(`${user} is broke`),
+    noise: () => {},
+  },
+});
+
+/** Without `identify`. Its `authorize` adds the user, if the request names one. */
+async function voucherShop(cluster: Cluster) {
+  const { node, actor } = await alone(cluster, vouchers);
+  const spawned = cluster.kind === "named", { clock } = cluster.sim;
+  const api = serve(node as any, {
+    [name]: {
+      events: ["draw", "paid", "overdraw"],
+      authorize: ({ request }: any) => {
+        const user = request.headers.get("user");
+        return !user || { add: { user } };
+      },
+      view: { snapshot: () => ({}), replies: { draw: (it: string) => it } },
+      spawned,
+    },
+  } as any, { clock });
+  const post = async (user: string, type: string, id = "1", more = {}) => {
+    const key = spawned ? undefined : "1";
+    const response = await cluster.settle(api(
+      new Request("http://localhost/api/ask", {
+        method: "POST",
+        headers: {
+          "content-type": "application/json",
+          "idempotency-key": id,
+          user,
+        },
+        body: JSON.stringify({ type: name, key, event: { type }, ...more }),
+      }),
+    ));
+    const { reply, reason, code } = await response.json();
+    return reply ?? reason ?? code ?? response.status;
+  };
+  return { actor, post, count: async () => (await cluster.contextOf(actor)).n };
+}
+
+testKinds(
+  kinds,
+  "without identify, a repeat gets the first reply or reason only if authorize has added equal fields",
+  async (cluster) => {
+    const { post, count } = await voucherShop(cluster);
+    assert.equal(await post("ann", "draw"), "1 for ann");
+    assert.equal(await post("bob", "draw"), "processed");
+    assert.equal(await post("", "draw"), "processed");
+    assert.equal(await post("ann", "draw"), "1 for ann");
+    assert.equal(await post("ann", "overdraw"), "ann is broke");
+    assert.equal(await post("bob", "overdraw"), "refused");
+    assert.equal(await post("ann", "overdraw"), "ann is broke");
+    // A call that shows no reply has nothing to give away.
+    for (const user of ["ann", "bob"]) {
+      assert.equal(await post(user, "paid"), 200);
+    }
+    for (const id of ["undefined", "null", '"null"']) {
+      assert.equal(await post("ann", "draw", id), "invalid");
+    }
+    assert.equal(await count(), 2);
+    // An id that claims to be made up by a client has no digest. A durable actor takes that event as a new one.
+    const place = {
+      lane: "bobs-lane",
+      n: 1,
+      keep: 1,
+      attempt: 0,
+      patience: [null, 0],
+    };
+    assert.match(await post("bob", "draw", "1", { place }), /^processed|bob$/);
+  },
+);
+
+testKinds(
+  kinds,
+  "a repeat whose reply is no longer kept fails as processed, unless it shows no reply",
+  async (cluster) => {
+    const { actor, post, count } = await voucherShop(cluster);
+    const user = "ann".repeat(400);
+    const draw = () =>
+      cluster.settle(actor.ask({ type: "draw", user }, { id: "1" }));
+    await draw();
+    await post(user, "draw");
+    await post(user, "paid");
+    await crowd(cluster, actor);
+    await assert.rejects(draw(), { name: "ActorError", code: "processed" });
+    assert.equal(await post(user, "draw"), "processed");
+    assert.equal(await post(user, "paid"), 200);
+    assert.equal(await count(), 3);
+  },
+);
+
+Deno.test("the processed of a nested ask doesn't pass for the outer one's success", () => {
+  const error = outerError(new ActorError("a has processed it", "processed"));
+  assert.equal(Object(error).code, undefined);
+  const own = Object.assign(new Error("Mine"), { code: "processed" });
+  assert.equal(outerError(own), own);
+});
+
 for (const query of ["", "?key=1"]) {
   Deno.test(`REST: an Idempotency-Key stands for one event (${query ? "durable" : "named"})`, async () => {
     await using world = await RestWorld.start(
@@ -121,6 +224,7 @@ for (const query of ["", "?key=1"]) {
       const ok = operation === "send" && !query ? 202 : 200;
       assert.deepEqual(statuses, [ok, ok, 422]);
     }
+    assert.equal((await post("ask", tip(5), "undefined")).status, 422);
     const actor = query
       ? world.node.actor("till", "1")
       : world.node.actor("till");

@@ -17,7 +17,7 @@ import {
 } from "../../src/protocol/messaging/keyed_receipts.ts";
 import { OLDER_IDS_MAX } from "../../src/protocol/messaging/older_ids.ts";
 import {
-  isReuse,
+  differenceFrom,
   requestIdOf,
 } from "../../src/protocol/messaging/request_ids.ts";
 import { alone } from "../handlers/cases.ts";
@@ -26,6 +26,7 @@ import { asker, till } from "./cases.ts";
 import { begun } from "../keyed/begun.ts";
 
 const reply = { type: "reply", value: "5" } as const;
+const repeat = { digest: "12345678", author: "" };
 const wanted = { id: "a", isKept: true };
 
 Deno.test("the digest of an event never changes, since stores have it", () => {
@@ -52,7 +53,10 @@ Deno.test("a receipt of 0.13.0, which ends with spaces and tabs, matches any eve
     };
     takeIn(bookkeeping, wanted, receipt);
     assert.deepEqual(knownAnswer(bookkeeping, "a"), reply);
-    assert.equal(isReuse(digestUnder(bookkeeping, "a"), "12345678"), false);
+    assert.equal(
+      differenceFrom(digestUnder(bookkeeping, "a"), repeat),
+      undefined,
+    );
   }
 });
 
@@ -60,7 +64,10 @@ Deno.test("the id of work whose reply 0.13.0 has left owed still gets its day", 
   const bookkeeping = newBookkeeping("");
   bookkeeping.owed = [{ tag: "rookery.reply 1", id: "a", keptMs: 86_400_000 }];
   settleOwed(bookkeeping, "rookery.reply 1", reply, true);
-  assert.equal(isReuse(digestUnder(bookkeeping, "a"), "12345678"), false);
+  assert.equal(
+    differenceFrom(digestUnder(bookkeeping, "a"), repeat),
+    undefined,
+  );
   const { receipts } = moveOut(bookkeeping, {
     machineLength: 0,
     seq: 1,

@@ -276,6 +276,7 @@ const statuses: Partial<Record<ActorErrorCode, number>> = {
   noproc: 404,
   ambiguous: 409,
   unhandled: 409,
+  processed: 409,
   reused: 422,
   unanswered: 500,
   timeout: 504,

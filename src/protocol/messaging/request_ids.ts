@@ -6,6 +6,8 @@
  * - It is used up once the machine has taken a step for the event, has refused it, or has ignored it. A step that crashes and
  *   is undone leaves the id free, and so does a request that never reaches the machine.
  * - It is kept for a time, however many others follow. An actor also keeps its latest ids, however old they are.
+ * - Without `identify`, `serve` can tell users apart only by the fields that `authorize` adds. Their digest, the _author_, is
+ *   kept behind that of the event. A repeat with another author fails as `reused` too, and `serve` decides what it may learn.
  *
  * The id that `serve` makes up for a page's event has no digest, and isn't kept by time, since its lane recognises a retry.
  *
@@ -29,6 +31,8 @@ export interface RequestId {
   readonly id: string;
   /** Of its event, if a program has chosen the id. */
   readonly digest?: string | undefined;
+  /** Must equal what follows the event's digest in the receipt. Undefined if any author may get the outcome. */
+  readonly author?: string | undefined;
   /** Another id under which the request may have its receipt. Hosts only look that up, and never store it. */
   readonly formerId?: string | undefined;
 }
@@ -36,6 +40,7 @@ export interface RequestId {
 /** Keys among the options of a call, which programs can't set. */
 export const FORMER_ID: unique symbol = Symbol("formerId");
 export const CLIENT_EVENT: unique symbol = Symbol("clientEvent");
+export const AUTHOR: unique symbol = Symbol("author");
 
 /** The options of a call that name its id. */
 export interface IdOptions {
@@ -43,6 +48,13 @@ export interface IdOptions {
   readonly [FORMER_ID]?: string;
   /** From `serve`: the event as its client has sent it, which is what a repeat must match. Null if the client's lane has made the id. */
   readonly [CLIENT_EVENT]?: object | null;
+  /** From `serve` without `identify`: what `authorize` has added, and whether a receipt must have the same. */
+  readonly [AUTHOR]?: readonly [added: object | undefined, isCompared: boolean];
+}
+
+/** Whether a text is empty, or is what a missing value or an object becomes in a header or a template. */
+export function isNoId(text: string): boolean {
+  return /^(?:|undefined|null|\[object \w+\])$/.test(text);
 }
 
 /** @throws {TypeError} If the options have an id that isn't valid. */
@@ -53,18 +65,25 @@ export function requestIdOf(
 ): RequestId | undefined {
   const id = options?.id;
   if (id === undefined) return undefined;
-  if (typeof id !== "string" || id === "") {
+  if (typeof id !== "string" || isNoId(id)) {
     throw new TypeError(
-      `The id of a request must be a string that isn't empty, but is ${
-        id === "" ? '""' : String(id)
+      `The id of a request must be a string that names it, but is ${
+        typeof id === "string" ? `"${id}"` : String(id)
       }. Pass undefined for a request without an id`,
     );
   }
   const { [CLIENT_EVENT]: compared = event, [FORMER_ID]: formerId } = options!;
-  if (compared === null) return { id };
-  const sent = JSON.parse(encodeValue(compared, { references }));
-  const digest = digestOf(sortedText(sent)).slice(0, DIGEST_CHARS);
-  return { id, digest, ...formerId && { formerId } };
+  const [added, isCompared] = options![AUTHOR] ?? [];
+  const author = added ? digestOfFields(added, references) : "";
+  const ids = isCompared ? { id, author } : { id };
+  if (compared === null) return ids;
+  const digest = digestOfFields(compared, references) + author;
+  return { ...ids, digest, ...formerId && { formerId } };
+}
+
+function digestOfFields(fields: object, references: References): string {
+  const sent = JSON.parse(encodeValue(fields, { references }));
+  return digestOf(sortedText(sent)).slice(0, DIGEST_CHARS);
 }
 
 /** A database or a queue may return the fields of an event in another order, and without those that are undefined. */
@@ -77,11 +96,26 @@ function sortedText(json: unknown): string {
   return `{${fields.sort()}}`;
 }
 
-/** Whether an id that was kept with the digest `first` now comes with another event. Releases up to 0.13.0 have kept no digest. */
-export function isReuse(first: unknown, digest: string | undefined): boolean {
-  return typeof first === "string" && first !== "" && digest !== undefined &&
-    digest !== first;
+/** What tells a request from the one whose id was kept with the digest `first`. Releases up to 0.13.0 have kept no digest. */
+export function differenceFrom(
+  first: unknown,
+  { digest, author }: Pick<RequestId, "digest" | "author">,
+): "event" | "author" | undefined {
+  if (typeof first !== "string" || first === "") return undefined;
+  if (digest && !digest.startsWith(first.slice(0, DIGEST_CHARS))) {
+    return "event";
+  }
+  const isOwn = author === undefined || author === first.slice(DIGEST_CHARS);
+  return isOwn ? undefined : "author";
 }
+
+/** Receipts store an error with this message in place of a reply for which there is no room. Its caller gets the code `processed`. */
+export const REPLY_NOT_KEPT =
+  "The request was processed, but its reply is no longer kept";
+
+/** The same in the lane of a durable actor. */
+export const LANE_REPLY_NOT_KEPT =
+  "The event was processed, but its reply is no longer kept";
 
 /** Whether a call has failed with the code `reused`. Also true for a stored copy of that error. */
 export function isReusedError(error: unknown): boolean {
