@@ -8,42 +8,72 @@
  */
 import { isHandlerWork } from "./logic.ts";
 import { postponedOf } from "./postpone/queue.ts";
-import { REQUEST, requestFor } from "./requests.ts";
+import { REQUEST, requestFor, storeReply } from "./requests.ts";
 import { hooks } from "./step_hooks.ts";
 import type { Ref } from "./private_types.ts";
 
 /** How many values of an ended child are searched. Its context may refer to a large table. */
 const VALUES_MAX = 500;
 
-/** Call it with the context or input of a child that has ended, and with each event that has waited there. */
-export function reviewReplies(child: object, state: unknown): void {
+interface Undone {
+  readonly error: unknown;
+}
+
+/** Fails the requests whose `reply` is in a state that a child has lost, and nowhere else. `undone` has the error of its step. */
+function reviewReplies(child: object, state: unknown, undone?: Undone): void {
   const replies = repliesIn(state, VALUES_MAX);
   if (replies.size === 0) return;
   // What it has returned can go anywhere.
   const { output } = (child as Ref)._snapshot;
   let root = child as Ref;
   while (root._parent?.system === root.system) root = root._parent;
-  // The parent may still answer, or keep the function, in the step that this end causes.
-  queueMicrotask(() => {
+  const review = (): void => {
     const { _snapshot: snapshot, system } = root;
     if (snapshot.status !== "active" || system.actionsRunning) return;
     const events = postponedOf(root)?.all().map(({ event }) => event);
     const kept = repliesIn([root, events, output], Infinity);
     for (const reply of replies) {
-      if (!kept.has(reply)) requestFor(reply)!.dropped!();
+      if (kept.has(reply)) continue;
+      const request = requestFor(reply)!;
+      // The parent's step has counted, so the id stays used.
+      if (undone) request.fail!("undone", undone.error, false);
+      else request.dropped!();
     }
-  });
+  };
+  // The parent may still answer, or keep the function, in the step that the child's end causes.
+  if (undone) review();
+  else queueMicrotask(review);
 }
 
-/** Call it after the step in which a child has ended. Pass its `event` only if it has crashed, and nobody had the `reply` before. */
+/** Call it for an event that has waited at a child, if that has ended, or if its step for the event was undone. */
+export function reviewWaiting(
+  child: object,
+  event: object,
+  undone?: Undone,
+): void {
+  reviewReplies(child, [leave(child, event), event], undone);
+}
+
+/** Notes that a child will never answer an event. Returns the `reply` if that has waited at a child, or was taken. */
+function leave(child: object, event: unknown): object | undefined {
+  const request = requestFor(event);
+  request?.waitsAt?.delete(child);
+  // A sibling has the same object, whose `reply` the failed step has turned into a getter.
+  if (request?.waitsAt?.size) storeReply(event as object, request.reply);
+  return request?.waitsAt || request?.isOwed ? request.reply : undefined;
+}
+
+/** Call it after the step in which a child has ended. Pass its `event` only if it has crashed, and no other actor had taken the `reply`. */
 function reviewEnd(child: Ref, event: unknown): void {
   const { logic, _snapshot: { status, context } } = child;
   // A promise that was only stopped runs on, and may still answer. For a handler, only its machine does that.
   const isOver = status !== "stopped" || isHandlerWork(logic);
   const input = isOver && !("root" in logic) ? child.options.input : undefined;
   // A step that has crashed leaves neither its answer, nor the context that it has assigned.
-  const reply = requestFor(event)?.isOwed && requestFor(event)!.reply;
-  if (context || input || reply) reviewReplies(child, [reply, context, input]);
+  const reply = leave(child, event);
+  if (context || input || event) {
+    reviewReplies(child, [reply, event, context, input]);
+  }
 }
 
 hooks.reviewEnd = reviewEnd;

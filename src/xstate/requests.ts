@@ -33,7 +33,7 @@ interface Request {
   /** Only in memory. */
   resumed?(): void;
   readonly hasCaller?: boolean;
-  fail?(code: "error", error: unknown, freesId: boolean): void;
+  fail?(code: "error" | "undone", error: unknown, freesId: boolean): void;
   dropped?(): void;
 }
 
@@ -123,12 +123,12 @@ const { __defineGetter__: defineGetter } = Object.prototype as any;
 const unlisted = { get, enumerable: false, configurable: true };
 
 /**
- * Restores `reply` on a copy of a request's event that a machine forwards. Returns true if the event belongs to a request,
- * and no actor owes that request an answer yet.
+ * Restores `reply` on a copy of a request's event that a machine forwards. Returns whether no actor owes that request an
+ * answer yet; undefined if the event belongs to none.
  */
-export function passReply(given: any, logic?: object): boolean {
+export function passReply(given: any, logic?: object): boolean | undefined {
   // An input may be a proxy that has every method.
-  if (!given || !Object.hasOwn(given, REQUEST)) return false;
+  if (!given || !Object.hasOwn(given, REQUEST)) return undefined;
   const request = requestFor(given)!;
   if (logic) request.isRequest ||= typesOf(logic).has(given.type);
   if (!("reply" in given)) Reflect.defineProperty(given, "reply", unlisted);
@@ -143,7 +143,11 @@ export function keepReply(event: any, child: any): void {
   if (!request) return;
   if (!request.isRequest && !mayAnswer(child.logic, event.type)) return;
   if (!request.isOwed) (request.waitsAt ??= new Set()).add(child);
-  const value = request.reply ?? request.take();
+  storeReply(event, request.reply ?? request.take());
+}
+
+/** Makes `reply` a plain field, which is stored with an event that waits. */
+export function storeReply(event: object, value: unknown): void {
   Reflect.defineProperty(event, "reply", { value, enumerable: true });
 }
 
@@ -161,8 +165,7 @@ export function resumeReply(
     if (!request.waitsAt!.size) {
       return queueMicrotask(() => request.resumed?.());
     }
-    const value = request.reply;
-    Reflect.defineProperty(event, "reply", { value, enumerable: true });
+    storeReply(event, request.reply);
   };
 }
 

@@ -8,7 +8,7 @@ import type { AnyEvent, Ref } from "./private_types.ts";
 
 interface StepHooks {
   /** These two are set by `requests.ts`. */
-  passReply?: (given: unknown, logic?: object) => boolean;
+  passReply?: (given: unknown, logic?: object) => boolean | undefined;
   resumeReply?: (event: unknown, child: object) => (() => void) | undefined;
   /** Set by `dropped_replies.ts`. */
   reviewEnd?: (child: Ref, event: unknown) => void;

@@ -92,7 +92,9 @@ function step(actor: Actor, event: AnyEvent): void {
     }
     watchValue(context, "the reducer");
     if (status !== before.status && actor._parent) {
-      hooks.reviewEnd?.(actor, wasFree && !hasSucceeded ? event : undefined);
+      // An event that has moved with its actor has no request, and `wasFree` is undefined.
+      const isLost = !hasSucceeded && wasFree !== false;
+      hooks.reviewEnd?.(actor, isLost ? event : undefined);
     }
   } finally {
     stepping.ref = outer;

@@ -10,7 +10,7 @@ import {
   sendTo,
 } from "xstate";
 import { findRefused } from "../../src/durable/operate/refused.ts";
-import { kinds, movingKinds, testKinds, upTo } from "./cluster.ts";
+import { kinds, movingKinds, storedKinds, testKinds, upTo } from "./cluster.ts";
 import {
   answer,
   change,
@@ -328,3 +328,60 @@ testKinds(
     }
   },
 );
+
+const bug = logs(() => {
+  throw new Error("bug");
+});
+
+for (const isHandled of [false, true]) {
+  for (const moves of [false, true]) {
+    testKinds(
+      moves ? movingKinds : kinds,
+      `an ask fails at once if its child throws after a wait${
+        moves ? " and a move" : ""
+      }, ${isHandled ? "with" : "without"} onError`,
+      async (cluster) => {
+        const invoke = { id: "a", src: "a", ...isHandled && { onError: {} } };
+        const forward = { actions: forwardTo("a") };
+        const machine = machineOf(
+          { invoke, on: { buy: forward, open: forward } },
+          { a: shop([bug, answer(() => "a")]) },
+        );
+        const { host, actor } = await cluster.run(machine);
+        const asked = actor.ask(buy, { id: "1", ...patient });
+        await cluster.advance(500);
+        if (moves) {
+          await cluster.startHost(machine);
+          await cluster.stop(host);
+        }
+        actor.send({ type: "open" });
+        const error = isHandled ? { code: "unanswered" } : /bug/;
+        await assert.rejects(cluster.settle(asked), error);
+        // The parent's step has counted, so a repeat must not take another.
+        if (cluster.kind === "named" || cluster.kind === "keyed") return;
+        await assert.rejects(
+          cluster.settle(actor.ask(buy, { id: "1" })),
+          error,
+        );
+      },
+      { settings: { drain_ms: 200 } },
+    );
+  }
+}
+
+for (const sell of [[sold("b")], [sold("b"), answer(() => "b")]]) {
+  testKinds(
+    storedKinds,
+    `a child that throws leaves an ask to its sibling, which has ${sell.length} actions`,
+    async (cluster) => {
+      const { actor } = await cluster.run(mall([bug, answer(() => "a")], sell));
+      const asked = actor.ask(buy, patient);
+      for (const shop of "ab") {
+        await cluster.advance(500);
+        actor.send({ type: "open", shop });
+      }
+      if (sell.length > 1) assert.equal(await cluster.settle(asked), "b");
+      else await assert.rejects(cluster.settle(asked), /bug|without an answer/);
+    },
+  );
+}

@@ -852,7 +852,7 @@ testPages(
     const { actor } = await site.page();
     const bought = outcomeOf(actor.ask(buy("a")));
     assert.ok(await msOf(cluster, bought) < 500);
-    assert.equal(await bought, "internal");
+    assert.equal(await bought, "exit");
     assert.equal((await cluster.contextOf(site.own)).sold, "a");
     assert.deepEqual(site.errors.map((error: any) => error.code), [
       "unanswered",

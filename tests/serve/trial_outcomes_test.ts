@@ -6,6 +6,7 @@
  * 2. An acknowledged event counts, and gets its own answer. Only a saved actor whose host is lost may forget its latest steps.
  * 3. An event whose failure is certain doesn't count.
  * 4. A page's events keep their order, and its view ends up as the actor's state.
+ * 5. A call that a child takes gets its answer or a definite error in time, also if that child throws or is stopped.
  *
  * `TRIAL_SEEDS=1-200` runs this range of seeds. `TRIAL_VERBOSE=1` tells the story of each.
  *

@@ -635,7 +635,6 @@ export async function runTrial(kind: string, seed: number): Promise<string[]> {
     times = (entry: string) => all.filter((one) => one === entry).length;
   const dropped = events.filter((event) => event.type === "message_dropped")
     .reduce((sum, event) => sum + (event.count ?? 1), 0);
-  const hasChildCrashed = calls.some(({ type }) => type === "cboom");
   let silentlyLost = 0;
   for (const call of calls) {
     const mayEnd = happened.includes("reset") &&
@@ -654,19 +653,14 @@ export async function runTrial(kind: string, seed: number): Promise<string[]> {
         times(tag + n) > (tag === "g" && mayForget ? 2 : 1)
       )
     ) bad("twice");
-    const mayStayUnanswered = mayEnd || type === "cboom";
-    // In batches to an actor in memory, a retry by hand waits for the replies to the events before its first attempt.
-    const mayBeHeldUp = how === "page.id" && call.wasRetried &&
-      way !== "alone" &&
-      kind !== "durable" && (hasChildCrashed || happened.includes("reset"));
     if (!outcome) {
-      if (!mayStayUnanswered) bad("hangs");
+      bad("hangs");
       continue;
     }
     const isPatient = !call.isImpatient || /id|rest|edit/.test(how),
       { error, value } = outcome;
     if (
-      !burst && !mayStayUnanswered && !mayBeHeldUp &&
+      !burst &&
       call.endMs > Math.max(calmAtMs, call.atMs) + 60_000 + shutMs
     ) bad(`slow`);
     if (!error && call.vanishedAtMs && !mayForget) {
@@ -720,11 +714,7 @@ export async function runTrial(kind: string, seed: number): Promise<string[]> {
         /stopped|noconnection|unavailable/.test(error.code) ||
       n % 19 === 0 && error.code === "forbidden" ||
       type === "picky" && error.code === "unhandled" ||
-      // A child that has ended or thrown can't answer what its parent has passed on.
-      mayStayUnanswered &&
-        /exit|refused|unanswered|internal|timeout|unavailable/.test(
-          error.code,
-        ) ||
+      mayEnd && /exit|unanswered/.test(error.code) ||
       /boom/.test(type) &&
         /boom|refused|exit|Error/.test(error.code + error.message) ||
       postponedMax && /busy|refused/.test(error.code) ||
@@ -732,14 +722,11 @@ export async function runTrial(kind: string, seed: number): Promise<string[]> {
       how === "enqueue" && /outage|flaky/.test(happened.join()) ||
       (isNamed || mayForget) && faults &&
         /unavailable|noconnection|timeout|stopped/.test(error.code);
-    // The first attempt may time out while no host runs, and a saved actor that crashes fails all unanswered asks.
-    const isHonest = mayBeHeldUp && error.code === "timeout" ||
-      call.isImpatient && error.code === "noproc" ||
+    // The first attempt may time out while no host runs.
+    const isHonest = call.isImpatient && error.code === "noproc" ||
       // REST gets `exit` where a page gets `unavailable`.
       mayForget && how === "rest" && error.code === "exit" &&
-        error.isUncertain ||
-      kind === "saved" && hasChildCrashed &&
-        /unavailable|exit/.test(error.code) && !isCertain;
+        error.isUncertain;
     if (!isExpected && !isHonest) bad(`fails-${error.code}`);
   }
   if (silentlyLost > dropped) {
