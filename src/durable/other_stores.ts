@@ -12,6 +12,9 @@ import type { About } from "./cluster/peers.ts";
 /** How long a caller's transaction waits for the leases, in ms. It may hold the only connection that could read them. */
 const TRANSACTION_WAIT_MS = 1_000;
 
+/** How long the hosts of a type may take to renew their leases, in ms. */
+const CONFIRM_MS = 5_000;
+
 interface Lookup {
   readonly done: Promise<void>;
   /** Whether the store has answered within `TRANSACTION_WAIT_MS`. */
@@ -61,18 +64,31 @@ export class OtherStores {
     return this.#elsewhere.has(type) && !isClear;
   }
 
-  async #read(type: string, { access }: Replica): Promise<void> {
+  async #read(type: string, replica: Replica): Promise<void> {
+    let isMissing = await this.#lacksHost(type, replica);
+    if (isMissing && !this.#elsewhere.has(type)) {
+      // In a failover, the hosts have no lease in any store. So each must first show that it has one.
+      isMissing = await this.#links.confirmLeases(type, CONFIRM_MS) &&
+        await this.#lacksHost(type, replica);
+    }
+    if (isMissing) this.#elsewhere.add(type);
+    else if (isMissing === false) this.#elsewhere.delete(type);
+  }
+
+  /** Whether no host of the type has a lease in this store. Undefined if the store fails. */
+  async #lacksHost(
+    type: string,
+    { access }: Replica,
+  ): Promise<boolean | undefined> {
     const nodes = this.#links.hostsOf(type);
     // A host may have started since the latest renewal. No lease has an empty id, so this only reads them.
     const leases = await access.store.renewLease("", "").catch((error) => {
       access.health.failed("lease", error);
+      return undefined;
     });
-    if (!leases) return;
-    const isElsewhere = leases.every(({ about }) => {
+    return leases?.every(({ about }) => {
       const { node, types }: About = JSON.parse(about);
       return !nodes.includes(node) && !types.some(([name]) => name === type);
     });
-    if (isElsewhere) this.#elsewhere.add(type);
-    else this.#elsewhere.delete(type);
   }
 }

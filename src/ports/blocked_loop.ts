@@ -7,6 +7,7 @@
  * @module
  */
 import { realMs } from "./clock.ts";
+import type { Clock } from "./world.ts";
 
 /** How long asks may block the event loop before it gets a turn, in ms. */
 const blockedMsMax = 1_000;
@@ -56,4 +57,22 @@ export function countAsk(): void {
     blockedMs = 0;
     inNextTurn(() => blockedMs = undefined);
   } else blockedMs += Math.min(gapMs, gapMsMax);
+}
+
+/** So many refusals at one moment of a simulation count as a loop. */
+const refusalsMax = 1_000;
+
+/**
+ * The same for a simulation, whose run must not depend on real time. Returns a function that counts a refused ask, and tells
+ * whether its caller must wait for a timer. That is so only while the test advances the clock, since the timer would never fire otherwise.
+ */
+export function refusalLoopsOn(clock: Clock): () => boolean {
+  let count = 0, atMs = 0;
+  return () => {
+    if (!clock.isAdvancing?.()) return false;
+    const nowMs = clock.nowMs();
+    count = nowMs === atMs ? count + 1 : 1;
+    atMs = nowMs;
+    return count > refusalsMax;
+  };
 }

@@ -3,11 +3,15 @@
  *
  * @module
  */
+import { realMs } from "./clock.ts";
 import { killSignalOf } from "./killable.ts";
 import type { Clock } from "./world.ts";
 
 /** Taken at once, since a test may replace them with timers that stand still too. */
 const { setInterval, clearInterval } = globalThis;
+
+/** Whether a test may have replaced them even earlier, as a setup file does. */
+const mayBeFake = realMs() === undefined || "clock" in setInterval;
 
 /** Real time between two looks at the clock, in ms. */
 const LOOK_MS = 4;
@@ -35,19 +39,42 @@ export async function waitUpTo(
   const isSimulated = (clock.plain ?? clock).watchJumps !== undefined;
   const endMs = isSimulated ? Infinity : seenMs + limitMs;
   // Counts looks instead of measuring time, so that a blocked program doesn't seem to have left the clock alone.
-  const looks = setInterval(() => {
+  const stopLooking = lookRepeatedly(() => {
     const nowMs = clock.nowMs();
     stillMs = nowMs !== seenMs || clock.isAdvancing?.() ? 0 : stillMs + LOOK_MS;
     // The previous look decides, so that overdue timers of a blocked program fire first.
     const isOverdue = seenMs > endMs;
     seenMs = nowMs;
     if (isOverdue || stillMs > 0 && stillMs >= standstillMs) giveUp();
-  }, LOOK_MS);
+  });
   try {
     return await Promise.race([work.then(() => true), late.promise]);
   } finally {
     clock.clearTimeout(timer);
-    clearInterval(looks);
+    stopLooking();
     killed?.removeEventListener("abort", giveUp);
   }
+}
+
+/** Calls `look` every `LOOK_MS` of real time. Returns a function that ends this. */
+function lookRepeatedly(look: () => void): () => void {
+  if (!mayBeFake || !globalThis.SharedArrayBuffer) {
+    const timer = setInterval(look, LOOK_MS);
+    return () => clearInterval(timer);
+  }
+  // No library fakes this wait. Unlike a timer, it doesn't keep the process alive, so an open port does that.
+  const cell = new Int32Array(new SharedArrayBuffer(4));
+  const { port1, port2 } = new MessageChannel();
+  port1.onmessage = () => {};
+  void (async () => {
+    while (await Atomics.waitAsync(cell, 0, 0, LOOK_MS).value === "timed-out") {
+      look();
+    }
+  })();
+  return () => {
+    Atomics.store(cell, 0, 1);
+    Atomics.notify(cell, 0);
+    port1.close();
+    port2.close();
+  };
 }

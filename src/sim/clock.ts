@@ -54,6 +54,7 @@ export class VirtualClock implements Clock {
   #nowMs: number;
   #armed = 0;
   #advancing = false;
+  #starting = 0;
 
   constructor(options: VirtualClockOptions = {}) {
     this.#nowMs = options.startMs ?? VIRTUAL_EPOCH_MS;
@@ -75,7 +76,7 @@ export class VirtualClock implements Clock {
 
   /** Whether a call such as `advance` is moving the clock forward right now. */
   isAdvancing(): boolean {
-    return this.#advancing;
+    return this.#advancing || this.#starting > 0;
   }
 
   /** Number of pending timers. If it isn't 0 after everything was closed, something leaks. */
@@ -137,7 +138,7 @@ export class VirtualClock implements Clock {
    */
   async runUntilAsync(holds: () => boolean, limitMs: number): Promise<boolean> {
     const endMs = this.#nowMs + limitMs;
-    await promisesSettle();
+    await this.#start();
     if (isMet(holds)) return true;
     for (const _fired of this.#fireUntil(endMs)) {
       await promisesSettle();
@@ -159,11 +160,22 @@ export class VirtualClock implements Clock {
     const settled = () => void (isSettled = true);
     promise.then(settled, settled);
     const endMs = this.#nowMs + limitMs;
-    await promisesSettle();
+    await this.#start();
     while (!isSettled && this.#nowMs < endMs) await this.advanceAsync(10);
     if (isSettled) return await promise;
     throw new Error(
       `The promise did not settle within ${limitMs} ms of virtual time`,
+    );
+  }
+
+  /** Lets promises settle before time moves. What they do can already count on its timers. */
+  #start(): Promise<void> {
+    this.#starting++;
+    return new Promise((resolve) =>
+      void setImmediate(() => {
+        this.#starting--;
+        resolve();
+      })
     );
   }
 

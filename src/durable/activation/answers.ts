@@ -11,7 +11,12 @@ import {
   staysInInbox,
   type Turn,
 } from "../actor/turn.ts";
-import { type Outcome, overloaded } from "../format/message.ts";
+import {
+  type Emitted,
+  type Message,
+  type Outcome,
+  overloaded,
+} from "../format/message.ts";
 import type { Context } from "./context.ts";
 import { Outbox } from "./outbox.ts";
 import { proceed } from "./pauses.ts";
@@ -86,7 +91,10 @@ export function answer(context: Context, turn: Turn): void {
     const answer = answers[at]!;
     if (item.type === "message") {
       if (answer.outcome === overloaded) item.shedBy?.refusal();
-      item.batch.settle(item.at, answer.outcome);
+      item.batch.settle(
+        item.at,
+        withEmitted(context, item.message, answer.outcome),
+      );
     } else if (item.type === "grant") context.answerGrant(item);
     else if (
       item.type === "inbox_event" && answer.outcome.type === "failure" &&
@@ -108,6 +116,21 @@ export function answer(context: Context, turn: Turn): void {
   context.actor.places?.endTurn();
   proceed(context);
   context.endTurn();
+}
+
+/** Adds the number of the latest emitted event to an answer, so that the listeners on its caller's node get that first. */
+function withEmitted(
+  context: Context,
+  message: Message,
+  outcome: Outcome,
+): Outcome & Emitted {
+  const { emitted } = context.actor.loaded.stored;
+  if (!emitted?.last) return outcome;
+  const isAnswer = message.control
+    ? message.control === "answers"
+    : message.isRequest &&
+      (outcome.type !== "failure" || outcome.code === "error");
+  return isAnswer ? { ...outcome, lastEmitted: emitted.last } : outcome;
 }
 
 /** If items come faster than turns take them, callers get their outcomes turn by turn, and asks may be refused. */

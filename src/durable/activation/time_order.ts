@@ -35,6 +35,10 @@ export class TimeOrder {
   #read = { atMs: -Infinity, calls: [] as readonly Item[] };
   /** Events that were stored before this time have been read. */
   #readUntilMs = -Infinity;
+  /** The highest number of an inbox event that has been read. */
+  #lastNumber = -Infinity;
+  /** When the latest read that has found the end of the inbox began. Unlike `#readUntilMs`, a search doesn't set it. */
+  #endReadMs = -Infinity;
   /** Whether the latest page of the inbox was full. */
   #isBacklog = false;
   /** In the present turn, later timers and later items wait. */
@@ -73,10 +77,23 @@ export class TimeOrder {
 
   /** Adds a page of the inbox to the mailbox, and behind it the calls whose events can't be on a later page. */
   endRead(page: readonly InboxItem[], isFull: boolean, wallMs: number): void {
-    const events = timed(page, wallMs);
+    // A new event was stored after the previous read, whatever its sender's clock says. A slow clock would otherwise put all its events ahead of a timer.
+    const sinceMs = this.#endReadMs - SKEW_MS;
+    const events = timed(
+      page.map((item) =>
+        item.number > this.#lastNumber && item.atMs! < sinceMs
+          ? { ...item, atMs: sinceMs }
+          : item
+      ),
+      wallMs,
+    );
+    this.#lastNumber = Math.max(
+      this.#lastNumber,
+      page.at(-1)?.number ?? -Infinity,
+    );
     for (const event of events) this.#mailbox.add(event);
     this.#isBacklog = isFull;
-    if (!isFull) this.#readUntilMs = this.#read.atMs;
+    if (!isFull) this.#readUntilMs = this.#endReadMs = this.#read.atMs;
     // If pages never stop being full, only their times show that the event is past.
     const firstMs = Math.min(...events.map(({ atMs }) => atMs ?? Infinity));
     const calls = new Set(this.#read.calls);

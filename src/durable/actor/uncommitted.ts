@@ -105,7 +105,13 @@ export class Uncommitted {
     const at = this.#refusals++;
     if (!host.keepsRefused || message.isOccurrence && !schedule) return;
     const place = schedule?.name ?? [seq, at] as const;
-    const receipt = refusedReceipt(message, error, place, host.wallMs());
+    const receipt = refusedReceipt(
+      message,
+      error,
+      place,
+      host.wallMs(),
+      host.latestMs?.(),
+    );
     // PostgreSQL refuses an append that has a key twice.
     const others = this.#refused?.filter(({ key }) => key !== receipt.key);
     this.#refused = [...others ?? [], receipt];

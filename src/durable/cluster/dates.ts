@@ -1,0 +1,117 @@
+/**
+ * Compares this process's date with the others that its store knows, so that one wrong clock deletes nothing early. Old data is
+ * deleted by the earliest of these dates, and expiries count from the latest.
+ *
+ * PostgreSQL has a clock of its own. With any other store, each process writes its date into its lease.
+ *
+ * @module
+ */
+import type { DurableStore } from "../../ports/store.ts";
+import type { Clock } from "../../ports/world.ts";
+import type { Peer } from "./peers.ts";
+
+/** The date in a lease is rounded down to this, since each change makes the other processes review their work; in ms. */
+const LEASE_STEP_MS = 600_000;
+
+/** A date is far if it differs by more than this, in ms. */
+const FAR_MS = 120_000;
+
+/** Time between two reads of the database's date, in ms. */
+const READ_MS = 60_000;
+
+/** For how long a date must be far before it is reported, in ms. After a pause, the others' dates are merely old. */
+const LASTING_MS = 5_000;
+
+interface Parts {
+  readonly clock: Clock;
+  /** Undefined if its time can't be compared, as that of a real database in a simulation. */
+  readonly store: DurableStore | undefined;
+  peers(): readonly Peer[];
+  warn(message: string): void;
+}
+
+/** Whose date it is, and the times between which it lies. */
+type Reading = readonly [whose: string, fromMs: number, toMs: number];
+
+export class Dates {
+  readonly #parts: Parts;
+  /** Counts the time in which the program is paused, too. */
+  readonly #clock: Clock;
+  readonly #store: { readDate?(): Promise<number> };
+  /** The database's date, and the monotonic time of that answer. */
+  #database: { readonly wallMs: number; readonly atMs: number } | undefined;
+  #farSinceMs: number | undefined;
+  #isReported = false;
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+    this.#clock = parts.clock.plain ?? parts.clock;
+    this.#store = Object(parts.store);
+  }
+
+  /** What this process's lease says. */
+  get about(): { readonly dateMs?: number } {
+    if (this.#store.readDate) return {};
+    const steps = Math.floor(this.#parts.clock.wallMs() / LEASE_STEP_MS);
+    return { dateMs: steps * LEASE_STEP_MS };
+  }
+
+  /** This process's date, unless another one is far behind. */
+  earliestMs(): number {
+    const wallMs = this.#parts.clock.wallMs();
+    return Math.min(wallMs, ...this.#far().map(([, fromMs]) => fromMs));
+  }
+
+  /** This process's date, unless another one is far ahead. */
+  latestMs(): number {
+    const wallMs = this.#parts.clock.wallMs();
+    return Math.max(wallMs, ...this.#far().map(([, , toMs]) => toMs));
+  }
+
+  /** Undefined unless the database's date is due to be read. Call it before each renewal of the lease. */
+  read(): Promise<void> | undefined {
+    const isInDoubt = this.#farSinceMs !== undefined && !this.#isReported;
+    const ageMs = this.#clock.nowMs() - (this.#database?.atMs ?? -Infinity);
+    if (ageMs < READ_MS && !isInDoubt) return undefined;
+    return this.#store.readDate?.().then((wallMs) => {
+      this.#database = { wallMs, atMs: this.#clock.nowMs() };
+    });
+  }
+
+  /** Reports a far date, once while that lasts. Call it after each renewal. */
+  review(): void {
+    const [far] = this.#far(), nowMs = this.#clock.nowMs();
+    this.#farSinceMs = far && (this.#farSinceMs ?? nowMs);
+    const isLasting = nowMs - (this.#farSinceMs ?? nowMs) >= LASTING_MS;
+    if (isLasting && !this.#isReported) {
+      const [own, other] = [this.#parts.clock.wallMs(), far![1]]
+        .map((ms) => new Date(ms).toISOString().slice(0, 16));
+      this.#parts.warn(
+        `This node's date is ${own}Z, but that of ${
+          far![0]
+        } is about ${other}Z. Timers fire early or late on the one that is wrong, so set its clock`,
+      );
+    }
+    this.#isReported = isLasting;
+  }
+
+  #far(): readonly Reading[] {
+    const readings = this.#readings();
+    if (readings.length === 0) return readings;
+    const wallMs = this.#parts.clock.wallMs();
+    return readings.filter(([, fromMs, toMs]) =>
+      wallMs < fromMs - FAR_MS || wallMs > toMs + FAR_MS
+    );
+  }
+
+  #readings(): readonly Reading[] {
+    if (this.#database) {
+      const { wallMs, atMs } = this.#database;
+      const ms = wallMs + this.#clock.nowMs() - atMs;
+      return [["the database", ms, ms]];
+    }
+    return this.#parts.peers().flatMap(({ node, dateMs }) =>
+      dateMs === undefined ? [] : [[node, dateMs, dateMs + LEASE_STEP_MS]]
+    );
+  }
+}
