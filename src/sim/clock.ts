@@ -169,14 +169,10 @@ export class VirtualClock implements Clock {
   }
 
   /** Lets promises settle before time moves. What they do can already count on its timers. */
-  #start(): Promise<void> {
+  async #start(): Promise<void> {
     this.#starting++;
-    return new Promise((resolve) =>
-      void setImmediate(() => {
-        this.#starting--;
-        resolve();
-      })
-    );
+    await promisesSettle();
+    this.#starting--;
   }
 
   /** Fires one timer after the other, and gives the caller a turn after each. */

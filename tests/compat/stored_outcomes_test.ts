@@ -51,7 +51,7 @@ testDatabases("stored/outcomes", async (t, source, before) => {
   await t.step("a saved actor knows the ids before its latest", async () => {
     const busy = node.actor("savedWallet", "busy");
     const again = busy.ask({ type: "add", cents: 1 }, { id: "0", ...patient });
-    await assert.rejects(again, /was processed, but its reply/);
+    await assert.rejects(again, { code: "processed" });
     assert.equal((await busy.snapshot(patient)).context.cents, 1_030);
   });
 

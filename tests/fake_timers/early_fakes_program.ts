@@ -2,8 +2,16 @@
 import FakeTimers from "@sinonjs/fake-timers";
 import { createMachine } from "xstate";
 
-const toFake = Deno.args as FakeTimers.FakeMethod[];
-FakeTimers.install({ toFake });
+FakeTimers.install({
+  toFake: [
+    "setTimeout",
+    "clearTimeout",
+    "setInterval",
+    "clearInterval",
+    "Date",
+    "performance",
+  ],
+});
 const { startNode } = await import("rookery");
 const { MemoryStore } = await import("rookery/durable");
 

@@ -135,7 +135,7 @@ test(
       assert.equal((await ask("tip", "b")).context.cents, 10);
     }
     if (cluster.kind === "durable") assert.equal(await repeat(), 5);
-    else assert.match(await repeat(), /was processed, but its reply/);
+    else assert.equal(await repeat(), "processed");
     assert.equal(await cents(), 10);
   },
 );

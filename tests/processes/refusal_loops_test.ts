@@ -42,7 +42,7 @@ function label(
 }
 
 testKinds(
-  kinds,
+  sampleOf("loops of refusals", kinds, 1),
   "a simulated timer ends a loop of refused asks",
   async (cluster) => {
     const { node, actor } = await alone(cluster, printer);

@@ -27,6 +27,9 @@ export interface EmittedLog {
 /** An event that can't be sent has no text. */
 export type Entry = readonly [atMs: number, text: string | null];
 
+/** The latest event that an actor had emitted when it answered. */
+export type LastEmitted = readonly [name: string, epoch: string, last: number];
+
 /** Registers a listener. Returns the same log if that lasts long enough already. */
 export function listened(
   log: EmittedLog | undefined,
