@@ -78,10 +78,12 @@ export class TimeOrder {
   /** Adds a page of the inbox to the mailbox, and behind it the calls whose events can't be on a later page. */
   endRead(page: readonly InboxItem[], isFull: boolean, wallMs: number): void {
     // A new event was stored after the previous read, whatever its sender's clock says. A slow clock would otherwise put all its events ahead of a timer.
+    // An occurrence has the time of its schedule.
     const sinceMs = this.#endReadMs - SKEW_MS;
     const events = timed(
       page.map((item) =>
-        item.number > this.#lastNumber && item.atMs! < sinceMs
+        item.number > this.#lastNumber && item.atMs! < sinceMs &&
+          !("isOccurrence" in item.message && item.message.isOccurrence)
           ? { ...item, atMs: sinceMs }
           : item
       ),
