@@ -11,7 +11,11 @@ import { VirtualClock } from "rookery/sim";
 function setUp() {
   const state = { isShared: false, takers: ["books@a"], reads: 0 };
   const leases = Promise.withResolvers<{ about: string }[]>();
-  const links = { takersOf: () => state.takers, hostsOf: () => state.takers };
+  const links = {
+    takersOf: () => state.takers,
+    hostsOf: () => state.takers,
+    confirmLeases: () => Promise.resolve(true),
+  };
   const renewLease = () => (state.reads++, leases.promise);
   const replica = {
     host: { types: new Map() },
@@ -52,7 +56,8 @@ Deno.test("the leases are read only for a type whose connected hosts aren't know
   Object.assign(state, { isShared: false, takers: [] });
   assert.deepEqual([await has(), state.reads], [false, 0]);
   state.takers = ["books@a"];
-  assert.deepEqual([await has(), await has(), state.reads], [true, true, 2]);
+  // The first refusal reads them again, once the hosts have confirmed theirs.
+  assert.deepEqual([await has(), await has(), state.reads], [true, true, 3]);
 });
 
 Deno.test("only an enqueue in a transaction gives up on slow leases", async () => {

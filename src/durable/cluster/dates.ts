@@ -33,7 +33,7 @@ interface Parts {
 /** Whose date it is, and the times between which it lies. */
 type Reading = readonly [whose: string, fromMs: number, toMs: number];
 
-export class Dates {
+export class KnownDates {
   readonly #parts: Parts;
   /** Counts the time in which the program is paused, too. */
   readonly #clock: Clock;
