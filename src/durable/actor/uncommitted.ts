@@ -105,13 +105,7 @@ export class Uncommitted {
     const at = this.#refusals++;
     if (!host.keepsRefused || message.isOccurrence && !schedule) return;
     const place = schedule?.name ?? [seq, at] as const;
-    const receipt = refusedReceipt(
-      message,
-      error,
-      place,
-      host.wallMs(),
-      host.latestMs?.(),
-    );
+    const receipt = refusedReceipt(message, error, place, host.wallMs());
     // PostgreSQL refuses an append that has a key twice.
     const others = this.#refused?.filter(({ key }) => key !== receipt.key);
     this.#refused = [...others ?? [], receipt];

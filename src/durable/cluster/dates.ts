@@ -62,10 +62,10 @@ export class KnownDates {
     return Math.min(wallMs, ...this.#far().map(([, fromMs]) => fromMs));
   }
 
-  /** This process's date, unless another one is far ahead. */
-  latestMs(): number {
+  /** By how much another date is ahead, if that is far; otherwise 0. */
+  behindMs(): number {
     const wallMs = this.#parts.clock.wallMs();
-    return Math.max(wallMs, ...this.#far().map(([, , toMs]) => toMs));
+    return Math.max(0, ...this.#far().map(([, , toMs]) => toMs - wallMs));
   }
 
   /** Undefined unless the database's date is due to be read. Call it before each renewal of the lease. */
