@@ -7,6 +7,7 @@
  * @module
  */
 import { realMs } from "./clock.ts";
+import { callersClock } from "./killable.ts";
 import type { Clock } from "./world.ts";
 
 /** How long asks may block the event loop before it gets a turn, in ms. */
@@ -59,20 +60,25 @@ export function countAsk(): void {
   } else blockedMs += Math.min(gapMs, gapMsMax);
 }
 
-/** So many refusals at one moment of a simulation count as a loop. */
-const refusalsMax = 1_000;
+/** In a simulation, so many refusals at one moment count as a loop. Each further one then takes so long, in ms. */
+const refusalsMax = 1_000, refusalMs = 10;
 
 /**
- * The same for a simulation, whose run must not depend on real time. Returns a function that counts a refused ask, and tells
- * whether its caller must wait for a timer. That is so only while the test advances the clock, since the timer would never fire otherwise.
+ * Returns a function that passes a refusal on to its local caller: at once, or in a loop after timers have had a turn. A machine
+ * that asks again does so within a step, where nothing may wait. Only refusals are held, so no `after` overtakes a success.
+ *
+ * A simulation must not depend on real time, so it counts them, but only while its clock advances and can fire a timer.
  */
-export function refusalLoopsOn(clock: Clock): () => boolean {
+export function refusalsOn(clock: Clock): (refuse: () => void) => void {
+  const { isSystem } = clock.plain ?? clock;
   let count = 0, atMs = 0;
-  return () => {
-    if (!clock.isAdvancing?.()) return false;
+  return (refuse) => {
+    if (isSystem && isBlocked()) return afterBlock(refuse);
+    if (!clock.isAdvancing?.()) return refuse();
     const nowMs = clock.nowMs();
     count = nowMs === atMs ? count + 1 : 1;
     atMs = nowMs;
-    return count > refusalsMax;
+    if (count > refusalsMax) callersClock(clock).setTimeout(refuse, refusalMs);
+    else refuse();
   };
 }

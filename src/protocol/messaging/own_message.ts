@@ -6,7 +6,6 @@
 import type { AskTime } from "../general/load_shedder.ts";
 import type { Delay } from "../general/shared_line.ts";
 import type { LocalMessage } from "./messaging_host.ts";
-import { Subject } from "./outcome.ts";
 import type { Peer } from "./peer.ts";
 
 export class OwnMessage implements LocalMessage {
@@ -22,11 +21,6 @@ export class OwnMessage implements LocalMessage {
 
   get actor(): string | undefined {
     return this.#peer.actorOf(this.#message);
-  }
-
-  get isRequest(): boolean {
-    const subject = this.#message[0];
-    return subject === Subject.EVENT || subject === Subject.SNAPSHOT;
   }
 
   get time(): AskTime | undefined {
