@@ -385,10 +385,8 @@ function lineText({ glyph, trigger, note }: Line): string {
 
 Deno.test("no arrow runs through the rows of a state that it enters", async () => {
   const run = () => Promise.resolve();
-  for (const work of [
-    { pay: run, refund: run },
-    { a: run, b: run, recalculate: run },
-  ]) {
+  for (const names of [["pay", "refund"], ["a", "b", "recalculate"]]) {
+    const work = Object.fromEntries(names.map((name) => [name, run]));
     const logic = fromHandlers({ context: {}, handlers: { hold() {} }, work });
     assert.deepEqual(overlapsIn(await layout(chartOf(logic as never)!)), []);
   }
