@@ -60,6 +60,8 @@ interface Row {
   /** For each member, its latest occurrences without such a pause. */
   streaks?: AgeMap<{ readonly fromMs: number; readonly untilMs: number }>;
   count: number;
+  /** Its `count` when it seemed to be over. It is hidden until that grows. */
+  hiddenAt?: number | undefined;
   /** Made at the first reading after an occurrence. */
   words?: Pick<CurrentProblem, "subject" | "text"> | undefined;
   written?: { readonly cause: Cause; readonly atMs: number };
@@ -152,6 +154,19 @@ export class Problems {
           this.#line(finding, textOf(cause));
         }
       }
+    }
+  }
+
+  /**
+   * Ends the problem with this cause, since it seems to be over. If it occurs again before it would have expired, it
+   * continues with its old start, and isn't hidden again.
+   */
+  hide(cause: Cause): void {
+    for (const [, row] of this.#current()) {
+      if (row.finding.cause !== cause || row.hiddenAt !== undefined) continue;
+      this.#changes?.end(row.serial);
+      row.hiddenAt = row.count;
+      row.serial = 0;
     }
   }
 
@@ -287,7 +302,8 @@ function hasFields(whole: object, fields: object): boolean {
 }
 
 function isShown(row: Row, nowMs: number): boolean {
-  return lastMs(row, nowMs) - row.sinceMs >= (row.finding.graceMs ?? 0);
+  return row.hiddenAt !== row.count &&
+    lastMs(row, nowMs) - row.sinceMs >= (row.finding.graceMs ?? 0);
 }
 
 function problemOf(row: Row, nowMs: number): CurrentProblem {
@@ -328,6 +344,7 @@ function withOccurrence(
     sinceMs: nowMs,
     untilMs: nowMs,
     count: 0,
+    hiddenAt: undefined,
   };
   const hasPaused = !continues && nowMs - lastMs(row, nowMs) > gapMsMax;
   if (hasPaused || isIntended) row.resumedAtMs = nowMs;

@@ -236,3 +236,33 @@ Deno.test("an actor that has given up has no next attempt, and hasn't recovered"
   assert.match(parked, /work of order/);
   assert.doesNotMatch(parked, /next attempt/);
 });
+
+for (const kind of ["durable", "saved"]) {
+  for (const comesBack of [false, true]) {
+    Deno.test(`failing work pages although ${kind} actors ${comesBack ? "pause between their rounds" : "give up in turn"}`, async () => {
+      const { sim, start, problems } = site();
+      await using node = await start();
+      const src = fromPromise(() => Promise.reject(new Error("No bank")));
+      node.host(
+        "order",
+        createMachine({
+          initial: "paying",
+          states: {
+            paying: { invoke: { src }, after: { 40_000: "unpaid" } },
+            unpaid: comesBack ? { after: { 20_000: "paying" } } : {},
+          },
+        }),
+        (kind === "saved" ? { store: { everyMs: 10_000 } } : {}) as never,
+      );
+      for (let minute = 0; minute < 7; minute++) {
+        node.actor("order", `${comesBack || minute}`).send({ type: "look" });
+        await sim.advanceAsync(50_000);
+        const isCritical = (await problems(node)).includes(
+          "critical work_failing",
+        );
+        assert.equal(isCritical, minute >= 5, `minute ${minute}`);
+        await sim.advanceAsync(10_000);
+      }
+    });
+  }
+}

@@ -47,9 +47,10 @@ export class Recoveries {
     }
     // If an actor has failed again meanwhile, its problem has a new cause.
     const isSame = (it: Finding): boolean => it.cause === cause;
-    if (!this.#problems.list().some(isSame)) return;
-    this.#problems.endIf(kind, isSame, failing && { code: "recovered" });
-    failing?.clear();
+    if (!failing) return this.#problems.endIf(kind, isSame);
+    if (this.#problems.list().some(isSame)) failing.clear();
+    // The actors may only have given up, or paused, while the work still fails.
+    this.#problems.hide(cause);
   }
 
   async #isOverFor(actor: string, cause: Cause): Promise<boolean> {
