@@ -12,16 +12,20 @@ import {
 } from "xstate";
 import { transitionsOf } from "./accessors.ts";
 import { replaceLogic } from "./logic.ts";
+import type { Microstep } from "./step_code.ts";
 
 /** The machine of `before`, for a step from there. `self` has that snapshot, and each new child a copy of its context. */
 export function dryLogic(
   before: AnyMachineSnapshot,
   copyOf: <Value>(value: Value) => Value,
-  onMicrostep: (selected: readonly unknown[]) => void,
+  onMicrostep: (microstep: Microstep) => void,
 ): AnyStateMachine {
   const { machine } = before;
   const inspect = (seen: InspectionEvent): void => {
-    if (seen.type === "@xstate.microstep") onMicrostep(transitionsOf(seen));
+    if (seen.type === "@xstate.microstep") {
+      const { event: { type }, snapshot } = seen;
+      onMicrostep({ type, snapshot, selected: transitionsOf(seen) });
+    }
     if (seen.type !== "@xstate.actor") return;
     const { root, config, implementations }: AnyStateMachine =
       Object(seen.actorRef).logic;

@@ -11,8 +11,8 @@ import { SendTarget } from "../../xstate/accessors.ts";
 import { fieldOf } from "./differences.ts";
 import { isLogic } from "./json_value.ts";
 
-/** Most fields and entries of a copy, since making it blocks the node. */
-const valuesMax = 100_000;
+/** Most fields and entries of a copy, since making it blocks the node. 1,000 bytes count as one. */
+const valuesMax = 20_000;
 
 /** The other fields of a machine's snapshot are XState's, and no step changes them. */
 const snapshotData: readonly PropertyKey[] = ["context", "children", "output"];
@@ -25,6 +25,8 @@ type Visit = (value: unknown) => unknown;
 export class DryCopy {
   /** Why the dry run says nothing about the real step. It stands even if the program catches the error. */
   obstacle: string | undefined;
+  /** The names of the fields whose values have lost their identity; with `[]` if their members or keys have. */
+  readonly replaced = new Set<string>();
   /** By original. */
   readonly #copies = new Map<object, object>();
   /** By copy. */
@@ -33,6 +35,9 @@ export class DryCopy {
 
   /** @throws If the value is too large. */
   readonly of = <Value>(value: Value): Value => {
+    if (isObject(value) && isBytes(value)) {
+      this.#valuesLeft -= (Object(value).buffer ?? value).byteLength / 1_000;
+    }
     // Listing the keys of a huge array would take long, too.
     if (this.#valuesLeft-- < (Array.isArray(value) ? value.length : 0)) {
       this.#refuse("The context is too large to copy");
@@ -66,7 +71,12 @@ export class DryCopy {
     if (isConstant(value)) return value;
     if (typeof value === "function") {
       const apply = (): never => this.#use(value.name || "a function");
-      return keep(new Proxy(value, { apply }));
+      const get = (_: object, key: PropertyKey): unknown =>
+        Object.prototype.propertyIsEnumerable.call(value, key)
+          ? apply()
+          : Reflect.get(value, key);
+      const traps = { apply, construct: apply, get, set: apply };
+      return keep(new Proxy(value, traps));
     }
     if (isActor(value)) return keep(this.#actor(value));
     const codec = classOf(value)?.codec;
@@ -76,10 +86,27 @@ export class DryCopy {
     const isWhole = isData(value);
     const copy = keep(isWhole ? emptyLike(value) : this.#standIn(value));
     filled(copy, value, this.of);
+    if (!Array.isArray(copy)) this.#noteReplaced(copy);
     // A frozen constant keeps its identity, so that a guard can compare it.
     const isShared = isWhole && !slotsOf(value) && Object.isFrozen(value) &&
       isSame(copy, value);
     return isShared ? keep(value) : copy;
+  }
+
+  #noteReplaced(copy: object): void {
+    const isCopy = (it: unknown): boolean =>
+      isObject(it) && (this.#originals.get(it) ?? it) !== it;
+    for (const key of keysOf(copy)) {
+      const field = fieldOf(copy, key);
+      if (typeof key !== "string" || !isCopy(field)) continue;
+      this.replaced.add(key);
+      const members = field instanceof Map || field instanceof Set
+        ? [...field.keys()]
+        : Array.isArray(field)
+        ? field
+        : [];
+      if (members.some(isCopy)) this.replaced.add(`${key}[]`);
+    }
   }
 
   #actor(actor: { readonly send: unknown }): object {
@@ -135,6 +162,10 @@ const openClasses = new WeakMap<object, boolean>();
 function isData(value: object): boolean {
   if (typeof value === "function" || isLogic(value)) return false;
   if (value instanceof URL) return true;
+  // A clone would share its memory.
+  if (isBytes(value) && String(Object(value).buffer).includes("Shared")) {
+    return false;
+  }
   return isOpen(Object.getPrototypeOf(value)) && !isActor(value) &&
     (!(Symbol.toStringTag in value) || value instanceof Map ||
       !!slotsOf(value));

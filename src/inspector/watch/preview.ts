@@ -5,11 +5,13 @@
  */
 import { type AnyMachineSnapshot, transition } from "xstate";
 import { dryLogic } from "../../xstate/dry_run.ts";
+import { codeOf, type Microstep } from "../../xstate/step_code.ts";
 import { previewReply } from "../../xstate/reply_hooks.ts";
 import type { AnyState, Logic } from "../../otp/mod.ts";
 import { reasonOf } from "../../protocol/general/reason.ts";
 import { chartOf, transitionId } from "../chart/chart.ts";
 import { changesBetween } from "./changes.ts";
+import { comparedIn } from "./comparisons.ts";
 import { DryCopy } from "./dry_copy.ts";
 import { failureIn } from "./handler_failure.ts";
 import type { EventSchema, NoPreview, Preview, SentEvent } from "./source.ts";
@@ -54,23 +56,32 @@ function predict(
   if (state.status !== "active") {
     return { reason: "This actor has ended already" };
   }
-  const copy = new DryCopy();
+  const copy = new DryCopy(), live = state as AnyMachineSnapshot;
+  const microsteps: Microstep[] = [];
   let preview: Preview | NoPreview, problem = "The context can't be copied";
   try {
     copy.of(state);
     problem = "The event would fail";
-    preview = previewOn(copy, state as AnyMachineSnapshot, event);
+    preview = previewOn(copy, live, event, microsteps);
   } catch (error) {
     preview = { reason: `${problem}: ${reasonOf(error)}` };
   }
   const failure = "reason" in preview ? preview.reason : preview.failure;
+  const compared = comparedIn(codeOf(live, event.type, microsteps))
+    .find((name) => copy.replaced.has(name))?.replace("[]", "");
   const reason = copy.obstacle ??
+    (compared &&
+      `The step may compare ${compared} by identity, which a dry run on a copy can't predict`) ??
     unreachable.find(([sign]) => failure?.includes(sign))?.[1];
   return reason === undefined ? preview : { reason };
 }
 
-/** Parts of the errors that only a dry run has, since it has no parent and no store. */
+/** Parts of the errors that only a dry run has, since it has no parent, no store and no original instances. */
 const unreachable = [
+  [
+    "private field",
+    "The step uses a private field, which a dry run can't copy",
+  ],
   [
     "'#_parent'",
     "The actor would send to its parent, which a dry run can't reach",
@@ -85,6 +96,7 @@ function previewOn(
   copy: DryCopy,
   live: AnyMachineSnapshot,
   event: SentEvent,
+  microsteps: Microstep[],
 ): Preview {
   const before = copy.of(live), request = { ...event };
   if (!("reply" in request)) {
@@ -92,14 +104,12 @@ function previewOn(
   }
   const postpones = postponesOf(before as never, request) ?? [];
   const isPostponed = postpones.length > 0;
-  let taken: readonly unknown[] | undefined = isPostponed
-    ? postpones
-    : undefined;
-  const logic = dryLogic(before, copy.of, (selected) => taken ??= selected);
+  const logic = dryLogic(before, copy.of, (it) => microsteps.push(it));
   const step = () => transition(logic, withLimit(before), request);
   const [after, all] = isPostponed
     ? redirected(before, postpones, step)
     : step();
+  const taken = isPostponed ? postpones : microsteps[0]?.selected;
   const actions = all as readonly Action[], failure = failureIn(actions);
   return {
     value: after.value,

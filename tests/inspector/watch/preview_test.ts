@@ -7,6 +7,7 @@ import {
   createActor,
   createMachine,
   emit,
+  not,
   raise,
   sendParent,
   sendTo,
@@ -249,7 +250,7 @@ Deno.test("a preview sees frozen constants and its own snapshot, and refuses a h
     createActor(machine, { input }).getSnapshot();
   assert.deepEqual(previewed(machine, stateWith(3)), ["paid: 0 > 3"]);
   assert.equal(
-    previewed(machine, stateWith(100_001)),
+    previewed(machine, stateWith(20_001)),
     "The context is too large to copy",
   );
 });
@@ -273,4 +274,118 @@ Deno.test("a preview says why a handler would refuse, and where it would throw",
     /reading 'name'\) \(watch\/preview_test.ts:\d+\)$/,
   );
   assert.match(`${said("fork")}`, /would create an actor/);
+});
+
+Deno.test("a preview doesn't guess at a comparison with a constant, which its copy would fail", () => {
+  type Args = { context: typeof context; event: { plan?: number } };
+  const free = { seats: 1 }, cheap = () => 1, prices = new Map([[free, 0]]);
+  const context = { plan: free, all: [free], prices, cheap, ids: [1], n: 0 };
+  const isFree = ({ context }: Args) => free === context.plan;
+  const count = assign({ n: 1 }),
+    when = (guard: (args: Args) => unknown) => ({
+      on: { go: { guard, actions: count } },
+    });
+  const cases: [config: object, field?: string][] = [
+    [when(({ context }) => context.plan === free), "plan"],
+    [when(({ context: { all } }) => all[0] !== free), "all"],
+    [when(({ context }) => context.all?.includes(free)), "all"],
+    [when(({ context }) => context.prices.has(free)), "prices"],
+    [when(({ context }) => Object.is(context.cheap, cheap)), "cheap"],
+    [{ on: { "*": { guard: not("isFree") } } }, "plan"],
+    [{ on: { go: { actions: { type: "price" } } } }, "plan"],
+    [{
+      on: { go: ".next" },
+      initial: "first",
+      states: { first: {}, next: { entry: "price" } },
+    }, "plan"],
+    [{
+      on: {
+        go: { actions: raise({ type: "more" }) },
+        more: { guard: "isFree" },
+      },
+    }, "plan"],
+    [{
+      on: { go: { actions: count } },
+      always: { guard: not(isFree as never) },
+    }, "plan"],
+    [{
+      entry: "price",
+      on: { go: { actions: count }, other: { guard: "isFree" } },
+    }],
+    [when(({ context }) =>
+      context.plan !== null && context.plan !== undefined
+    )],
+    [when(({ context }) => context.plan.seats === free.seats)],
+    [when(({ context, event }) => event.plan !== context.plan.seats)],
+    [when(({ context }) => typeof context.plan === "object")],
+    [when(({ context: { ids } }) => ids.includes(1) && ids[0] === free.seats)],
+  ];
+  const price = assign(({ context }) => {
+    switch (context.plan) {
+      case free:
+        return {};
+      default:
+        return { n: 9 };
+    }
+  });
+  for (const [at, [config, field]] of cases.entries()) {
+    const machine = createMachine(
+      { context, ...config },
+      { guards: { isFree }, actions: { price } } as never,
+    );
+    assert.deepEqual(
+      previewed(machine, createActor(machine).getSnapshot()),
+      field
+        ? `The step may compare ${field} by identity, which a dry run on a copy can't predict`
+        : ["n: 0 > 1"],
+      `case ${at}`,
+    );
+  }
+});
+
+Deno.test("a preview leaves shared memory and the fields of functions alone, and copies few bytes", () => {
+  const said = (part: object, change: (part: never) => unknown = () => {}) => {
+    const actions = assign((
+      { context },
+    ) => (change(context.part as never), {}));
+    const machine = createMachine({
+      context: { part },
+      on: { go: { actions: actions as never } },
+    });
+    return previewed(machine, createActor(machine).getSnapshot());
+  };
+  for (const View of [Int32Array, Uint8Array]) {
+    const shared = new View(new SharedArrayBuffer(4) as never as ArrayBuffer);
+    said(shared, (it: Int32Array) => it[0] = 1);
+    assert.equal(shared[0], 0);
+  }
+  const find = Object.assign(() => {}, { cache: new Set(), calls: 0 });
+  said(find, (it: typeof find) => it.cache.add(1));
+  said(find, (it: typeof find) => it.calls = 1);
+  assert.deepEqual([find.cache.size, find.calls], [0, 0]);
+  let made = 0;
+  class Ticket {
+    number = ++made;
+  }
+  assert.equal(said(Ticket, (It: typeof Ticket) => new It()), uses("Ticket"));
+  const buffer = new ArrayBuffer(3e6);
+  for (const part of [buffer, new Float32Array(buffer, 0, 1)]) {
+    assert.deepEqual(said(part), []);
+    const many = Array.from({ length: 8 }, () => new DataView(buffer));
+    assert.equal(said([part, many]), "The context is too large to copy");
+  }
+  // This is what bundlers make of a private field.
+  const fields = new WeakSet<object>();
+  class Bundled {
+    constructor() {
+      fields.add(this);
+    }
+    read(): void {
+      if (!fields.has(this)) throw TypeError("Cannot read from private field");
+    }
+  }
+  assert.equal(
+    said(new Bundled(), (it: Bundled) => it.read()),
+    uses("a private field"),
+  );
 });
