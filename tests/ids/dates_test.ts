@@ -4,6 +4,7 @@ import { fromHandlers, type NodeEvent, startNode } from "rookery";
 import { MemoryStore } from "rookery/durable";
 import { simulation } from "rookery/sim";
 import { findRefused } from "../../src/durable/operate/refused.ts";
+import { Cluster } from "../postpone/cluster.ts";
 import { crowd } from "./cases.ts";
 
 const DAY_MS = 86_400_000;
@@ -61,3 +62,13 @@ for (const hasClock of [false, true]) {
     });
   }
 }
+
+Deno.test("the lease of a process that was killed an hour ago is no wrong date", async () => {
+  await using cluster = new Cluster("durable", { connectsDirectly: true });
+  cluster.kill(await cluster.start());
+  cluster.sim.clock.advance(3_600_000);
+  await cluster.start();
+  await cluster.advance(30_000);
+  const warnings = cluster.events.filter((it) => it.type === "store_warning");
+  assert.deepEqual(warnings, []);
+});

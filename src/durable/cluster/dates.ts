@@ -80,7 +80,9 @@ export class KnownDates {
 
   /** Reports a far date, once while that lasts. Call it after each renewal. */
   review(): void {
-    const [far] = this.#far(), nowMs = this.#clock.nowMs();
+    // The lease of a killed process keeps the date of its death.
+    const live = this.#parts.peers().filter(({ isStale }) => !isStale);
+    const [far] = this.#far(live), nowMs = this.#clock.nowMs();
     this.#farSinceMs = far && (this.#farSinceMs ?? nowMs);
     const isLasting = nowMs - (this.#farSinceMs ?? nowMs) >= LASTING_MS;
     if (isLasting && !this.#isReported) {
@@ -95,8 +97,8 @@ export class KnownDates {
     this.#isReported = isLasting;
   }
 
-  #far(): readonly Reading[] {
-    const readings = this.#readings();
+  #far(peers: readonly Peer[] = this.#parts.peers()): readonly Reading[] {
+    const readings = this.#readings(peers);
     if (readings.length === 0) return readings;
     const wallMs = this.#parts.clock.wallMs();
     return readings.filter(([, fromMs, toMs]) =>
@@ -104,13 +106,13 @@ export class KnownDates {
     );
   }
 
-  #readings(): readonly Reading[] {
+  #readings(peers: readonly Peer[]): readonly Reading[] {
     if (this.#database) {
       const { wallMs, atMs } = this.#database;
       const ms = wallMs + this.#clock.nowMs() - atMs;
       return [["the database", ms, ms]];
     }
-    return this.#parts.peers().flatMap(({ node, dateMs }) =>
+    return peers.flatMap(({ node, dateMs }) =>
       dateMs === undefined ? [] : [[node, dateMs, dateMs + LEASE_STEP_MS]]
     );
   }
