@@ -5,6 +5,7 @@ import { MemoryStore } from "rookery/durable";
 import { createMachine, fromPromise } from "xstate";
 import { alone } from "../handlers/cases.ts";
 import { Cluster, kinds, testKinds, upTo } from "../postpone/cluster.ts";
+import { answer, machineOf } from "../postpone/machines.ts";
 import { sampleOf } from "../support/sim_scenario.ts";
 
 const printer = createMachine({
@@ -63,6 +64,21 @@ Deno.test("a batch of refused asks needs no simulated clock that advances", asyn
   for (const _ of upTo(1_100)) {
     await assert.rejects(actor.ask({ type: "print" }), { code: "unhandled" });
   }
+});
+
+Deno.test("many asks that time out together are no loop, so none is late", async () => {
+  await using cluster = new Cluster("named");
+  const never = answer(() => new Promise(() => {}));
+  const { actor } = await alone(
+    cluster,
+    machineOf({ on: { print: { actions: never } } }),
+  );
+  let count = 0;
+  for (const _ of upTo(1_020)) {
+    actor.ask({ type: "print" }, { timeoutMs: 1_000 }).catch(() => count++);
+  }
+  await cluster.sim.advanceAsync(1_000);
+  assert.equal(count, 1_020);
 });
 
 const sentence = "a real timer ends a loop of refused asks";
