@@ -8,7 +8,14 @@ import { createMachine } from "xstate";
 import { outerError } from "../../src/protocol/messaging/request.ts";
 import { alone } from "../handlers/cases.ts";
 import { as, RestWorld, users } from "../http/rest_world.ts";
-import { type Cluster, kinds, name, testKinds } from "../postpone/cluster.ts";
+import {
+  type Cluster,
+  kinds,
+  movingKinds,
+  name,
+  testKinds,
+} from "../postpone/cluster.ts";
+import { shop } from "../postpone/machines.ts";
 import { crowd, till } from "./cases.ts";
 
 /** Serves the actor with an `authorize` that adds another value to each attempt. */
@@ -170,6 +177,50 @@ testKinds(
       patience: [null, 0],
     };
     assert.match(await post("bob", "draw", "1", { place }), /^processed|bob$/);
+  },
+);
+
+testKinds(
+  movingKinds,
+  "a page's call keeps its reply while it waits or is retried, although authorize adds the time",
+  async (cluster) => {
+    const { node, actor } = await alone(cluster, shop());
+    const { clock } = cluster.sim;
+    let at = 0, losses = 0;
+    const api = serve(node as any, {
+      [name]: {
+        events: ["buy"],
+        authorize: ({ operation }: any) =>
+          operation !== "send" || { add: { at: ++at } },
+        view: { snapshot: () => ({}), replies: { buy: (it: number) => it } },
+      },
+    } as any, { clock });
+    const fetch = async (url: string, init: RequestInit) => {
+      const response = await api(new Request(url, init));
+      if (losses === 0) return response;
+      losses--;
+      await response.text();
+      throw new TypeError("The response was lost");
+    };
+    const open = (): any =>
+      connect("http://localhost/api", { clock, fetch } as any);
+    using ann = open(), bob = open();
+    const buy = (client: any, n: number) =>
+      client.actor(name, "1").ask(
+        { type: "buy", n },
+        { id: `order ${n}`, timeoutMs: 60_000 },
+      );
+    const waiting = buy(ann, 1);
+    void cluster.sleep(15_000).then(() => actor.send({ type: "open" }));
+    assert.deepEqual(await cluster.outcomes([waiting]), [1]);
+    losses = 1;
+    assert.deepEqual(await cluster.outcomes([buy(ann, 2)]), [2]);
+    // Another call may be another user's, also on the same page, and also if it is retried.
+    for (const client of [bob, ann]) {
+      losses = 1;
+      assert.deepEqual(await cluster.outcomes([buy(client, 1)]), ["processed"]);
+    }
+    assert.deepEqual((await cluster.contextOf(actor)).log, [1, 2]);
   },
 );
 

@@ -8,6 +8,7 @@
  * - It is kept for a time, however many others follow. An actor also keeps its latest ids, however old they are.
  * - Without `identify`, `serve` can tell users apart only by the fields that `authorize` adds. Their digest, the _author_, is
  *   kept behind that of the event. A repeat with another author fails as `reused` too, and `serve` decides what it may learn.
+ *   A page's call adds the digest of its place in its lane. Its own further attempts have that too, whatever `authorize` adds.
  *
  * The id that `serve` makes up for a page's event has no digest, and isn't kept by time, since its lane recognises a retry.
  *
@@ -31,7 +32,7 @@ export interface RequestId {
   readonly id: string;
   /** Of its event, if a program has chosen the id. */
   readonly digest?: string | undefined;
-  /** Must equal what follows the event's digest in the receipt. Undefined if any author may get the outcome. */
+  /** Must match what follows the event's digest in the receipt. Undefined if any author may get the outcome. */
   readonly author?: string | undefined;
   /** Another id under which the request may have its receipt. Hosts only look that up, and never store it. */
   readonly formerId?: string | undefined;
@@ -48,8 +49,12 @@ export interface IdOptions {
   readonly [FORMER_ID]?: string;
   /** From `serve`: the event as its client has sent it, which is what a repeat must match. Null if the client's lane has made the id. */
   readonly [CLIENT_EVENT]?: object | null;
-  /** From `serve` without `identify`: what `authorize` has added, and whether a receipt must have the same. */
-  readonly [AUTHOR]?: readonly [added: object | undefined, isCompared: boolean];
+  /** From `serve` without `identify`: what `authorize` has added, whether a receipt must match, and the place of a page's call. */
+  readonly [AUTHOR]?: readonly [
+    added: object | undefined,
+    isCompared: boolean,
+    place: object | undefined,
+  ];
 }
 
 /** Whether a text is empty, or is what a missing value or an object becomes in a header or a template. */
@@ -73,8 +78,11 @@ export function requestIdOf(
     );
   }
   const { [CLIENT_EVENT]: compared = event, [FORMER_ID]: formerId } = options!;
-  const [added, isCompared] = options![AUTHOR] ?? [];
-  const author = added ? digestOfFields(added, references) : "";
+  const [added, isCompared, place] = options![AUTHOR] ?? [];
+  const author = added
+    ? digestOfFields(added, references) +
+      (place ? digestOfFields(place, references) : "")
+    : "";
   const ids = isCompared ? { id, author } : { id };
   if (compared === null) return ids;
   const digest = digestOfFields(compared, references) + author;
@@ -105,7 +113,11 @@ export function differenceFrom(
   if (digest && !digest.startsWith(first.slice(0, DIGEST_CHARS))) {
     return "event";
   }
-  const isOwn = author === undefined || author === first.slice(DIGEST_CHARS);
+  if (author === undefined) return undefined;
+  const fields = author.slice(0, DIGEST_CHARS),
+    place = author.slice(DIGEST_CHARS);
+  const isOwn = fields === first.slice(DIGEST_CHARS, 2 * DIGEST_CHARS) ||
+    place !== "" && place === first.slice(2 * DIGEST_CHARS);
   return isOwn ? undefined : "author";
 }
 
