@@ -14,28 +14,20 @@ import { copyOf, firstContext } from "./context_copy.ts";
 const ADVICE = "assign a copy, such as structuredClone(initial)";
 
 export class FirstContext {
-  /** What the machine gets in place of the program's `context`. */
-  readonly context: MachineContext;
+  readonly #given: MachineContext;
+  #context: MachineContext | undefined;
   /** The literal's objects that can't be frozen, such as bytes and instances, each with a copy from before any change. */
   readonly #unfrozen: (readonly [part: object, before: object])[] = [];
 
   /** @throws {TypeError} If a literal has a getter or a cycle. For a function, the actor's start throws that. */
   constructor(given: MachineContext) {
-    if (typeof given === "function") {
-      this.context = (options: unknown): MachineContext => {
-        const context = given(options);
-        firstContext(context);
-        return context;
-      };
-      return;
-    }
-    this.context = firstContext(given);
-    if (!isObject(given)) return;
-    freezeContext(given);
-    for (const part of objectsIn(given)) {
-      const before = Object.isFrozen(part) ? part : firstContext(part);
-      if (before !== part) this.#unfrozen.push([part, before]);
-    }
+    this.#given = given;
+    firstContext(given);
+  }
+
+  /** What the machine gets in place of the program's `context`. Until the first read, the program may still fill that. */
+  get context(): MachineContext {
+    return this.#context ??= this.#take(this.#given);
   }
 
   /** @throws {TypeError} If a handler's context has an object of the literal that has changed. */
@@ -55,5 +47,23 @@ export class FirstContext {
     if (!(error instanceof TypeError)) return;
     if (!objectsIn(context).values().some(Object.isFrozen)) return;
     explainWrite(error, ` (the initial context is frozen, so ${ADVICE})`);
+  }
+
+  #take(given: MachineContext): MachineContext {
+    if (typeof given === "function") {
+      return (options: unknown): MachineContext => {
+        const context = given(options);
+        firstContext(context);
+        return context;
+      };
+    }
+    if (!isObject(given)) return given;
+    const context = firstContext(given);
+    freezeContext(given);
+    for (const part of objectsIn(given)) {
+      const before = Object.isFrozen(part) ? part : firstContext(part);
+      if (before !== part) this.#unfrozen.push([part, before]);
+    }
+    return context;
   }
 }
