@@ -12,8 +12,8 @@ import type { StepRecord } from "./record.ts";
 /** The handler whose steps run. */
 export interface Lender {
   readonly context: object;
-  /** Called before the handler gets this copy of a part of its context from that step. */
-  borrowed(step: string, copy: object): void;
+  /** Called before the handler gets these copies of parts of its context from that step. */
+  borrowed(step: string, copies: Iterable<object>): void;
 }
 
 /** The positions of `objectsWhere` at which a result has objects of the context. */
@@ -34,8 +34,8 @@ export function lending(
     const tell = (value: unknown): void => {
       const positions = record.borrowed.get(name);
       if (!positions) return;
-      objectsWhere(value, (_, position) => positions.has(position))
-        .forEach((copy) => lender.borrowed(name, copy));
+      const copies = objectsWhere(value, (_, at) => positions.has(at));
+      lender.borrowed(name, copies.values());
     };
     // The handler gets the error through `result`.
     result.then(tell, () => {});
