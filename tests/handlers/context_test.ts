@@ -3,7 +3,12 @@ import assert from "node:assert/strict";
 import { fromHandlers, registerClass } from "rookery";
 import { assign, createMachine } from "xstate";
 import { reasonOf } from "../../src/protocol/general/reason.ts";
-import { type Cluster, kinds, testKinds } from "../postpone/cluster.ts";
+import {
+  type Cluster,
+  kinds,
+  storedKinds,
+  testKinds,
+} from "../postpone/cluster.ts";
 import { alone, shown, troublesOf } from "./cases.ts";
 
 /** Starts the machine, and returns what asks it. */
@@ -74,6 +79,28 @@ testKinds(
 
 testKinds(
   kinds,
+  "the literal may be filled until its machine runs, and may have a large frozen table",
+  async (cluster) => {
+    const zones = Object.freeze(Array.from({ length: 2_000 }, (_, at) => at));
+    const initial = { zones, rates: new Map(), salt: new Uint8Array(1), n: 0 };
+    const machine = fromHandlers({
+      context: initial,
+      handlers: {
+        get: ({ context: { zones, rates, salt, n } }) =>
+          [zones.length, rates.get("EUR"), salt[0], n].join(),
+      },
+    }).provide({});
+    initial.rates.set("EUR", 1);
+    initial.salt[0] = 2;
+    initial.n = 3;
+    const { ask } = await asking(cluster, machine);
+    assert.equal(await ask("get"), "2000,1,2,3");
+    assert.throws(() => initial.rates.clear(), /initial context/);
+  },
+);
+
+testKinds(
+  kinds,
   "a getter or a cycle fails its event by name",
   async (cluster) => {
     const basket = () => ({
@@ -129,6 +156,33 @@ testKinds(kinds, "an actor doesn't start with a getter", async (cluster) => {
   assert.match(String(outcome), /context\.total .* it is a getter/);
 });
 
+for (const form of ["literal", "function"]) {
+  testKinds(
+    kinds,
+    `only a stored statechart refuses a getter in its ${form} context`,
+    async (cluster) => {
+      const context = {
+        carts: [{
+          get total() {
+            return 7;
+          },
+        }],
+      };
+      const machine = createMachine({
+        context: form === "literal" ? context : () => context,
+        on: { go: { actions: assign({}) } },
+      });
+      const { ask } = await asking(cluster, machine);
+      for (const key of ["1", "2"]) {
+        const outcome = await ask("go", {}, key);
+        if (storedKinds.includes(cluster.kind)) {
+          assert.match(outcome, /context\.carts\[0\]\.total: it is a getter/);
+        } else assert.equal(outcome.context.carts[0].total, 7);
+      }
+    },
+  );
+}
+
 const draws: Record<string, (context: any, step: any) => Promise<unknown>> = {
   "the result": async ({ prizes }, step) =>
     (await step("draw", () => prizes[0])).winner = "ann",
@@ -139,6 +193,12 @@ const draws: Record<string, (context: any, step: any) => Promise<unknown>> = {
     );
     await step("mail", () => {});
     return [...drawn.values()][0].prizes[0].winner = "ann";
+  },
+  "a result that then equals another part": async ({ prizes }, step) =>
+    (await step("draw", () => prizes[0])).winner = prizes[1].winner = "ann",
+  "a result that is also kept elsewhere": async (context, step) => {
+    context.last = await step("draw", () => context.prizes[0]);
+    return context.last.winner = "ann";
   },
 };
 
@@ -151,7 +211,7 @@ for (const [what, draw] of Object.entries(draws)) {
         const { actor, ask } = await asking(
           cluster,
           fromHandlers({
-            context: { prizes: [{ winner: "" }] },
+            context: { prizes: [{ winner: "" }, { winner: "bob" }] },
             work: { draw: ({ context, step }) => draw(context, step) },
           }),
         );
@@ -171,7 +231,7 @@ for (const [what, draw] of Object.entries(draws)) {
 
 testKinds(
   ["durable"],
-  "work may read a part that a step returns, change what surrounds it, or put it back",
+  "work may read a part that a step returns, change what surrounds it, put it back, or remove it",
   async (cluster) => {
     const { ask } = await asking(
       cluster,
@@ -186,10 +246,20 @@ testKinds(
             prizes.splice(1, 2, second!, { ...third! });
             return prizes.map(({ n }) => n);
           },
+          async take({ context: { prizes }, step }) {
+            const first = await step("first", () => prizes[0]!);
+            prizes.shift();
+            return first.n += 5;
+          },
+          async both({ context: { prizes }, step }) {
+            const first = await step("first", () => prizes[0]!);
+            return first.n = prizes[0]!.n = 9;
+          },
         },
       }),
     );
     assert.deepEqual(await ask("draw"), [2, 0, 0]);
+    assert.deepEqual([await ask("take"), await ask("both")], [7, 9]);
   },
 );
 

@@ -4,6 +4,7 @@
  * @module
  */
 import { isObject } from "../patch.ts";
+import { lookupGetter } from "./frozen.ts";
 import { hasPlainPrototype } from "./plain.ts";
 
 /** The value, and all objects in its lists, records, maps and sets. */
@@ -33,6 +34,23 @@ export function objectsWhere(
   };
   visit(value);
   return found;
+}
+
+/** The path of the first getter of a record in `value`. It calls none. */
+export function getterIn(
+  value: unknown,
+  seen: Set<object> = new Set(),
+): (string | number)[] | undefined {
+  if (!isObject(value) || seen.has(value)) return undefined;
+  seen.add(value);
+  const keys = hasPlainPrototype(value) ? Object.keys(value) : [];
+  const getter = keys.find(lookupGetter, value);
+  if (getter !== undefined) return [getter];
+  for (const [at, part] of partsOf(value).entries()) {
+    const path = getterIn(part, seen);
+    if (path) return [keys[at] ?? at, ...path];
+  }
+  return undefined;
 }
 
 function partsOf(object: object): readonly unknown[] {
