@@ -12,7 +12,7 @@ import {
 import { clientCodes, ClientError } from "./client/rest.ts";
 import { isUnclosed, parsed, sourceOf } from "./json_input.ts";
 import { inputLines } from "./lines.ts";
-import { claimStdin, readText, UsageError } from "./options/secret.ts";
+import { claimStdin, isFile, readText, UsageError } from "./options/secret.ts";
 import { outputClosed } from "./printing.ts";
 
 export interface GivenEvent {
@@ -32,7 +32,9 @@ const LINES_ADVICE = "For several, write one event on each line";
 /** @throws {UsageError} If the argument is the name of a file without its `@`. */
 export function isType(argument: string): boolean {
   if (notAType.test(argument)) return false;
-  if (!fileName.test(argument)) return true;
+  // A plain word, such as `start`, stays a type even beside a script of that name.
+  const isPath = /[./\\]/.test(argument) && isFile(argument);
+  if (!isPath && !fileName.test(argument)) return true;
   throw new UsageError(printable(
     `${argument} looks like a file. If it is a type, write {"type": "${argument}"}. To read a file, write @FILE`,
   ));

@@ -55,7 +55,7 @@ export async function readSecret(argument: string): Promise<string> {
 }
 
 /** False where the command may not look. */
-function isFile(path: string): boolean {
+export function isFile(path: string): boolean {
   return path !== "" && isPermitted({ name: "read", path }) &&
     existsSync(path) &&
     !statSync(path).isDirectory();
