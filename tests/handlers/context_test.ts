@@ -157,30 +157,32 @@ testKinds(kinds, "an actor doesn't start with a getter", async (cluster) => {
 });
 
 for (const form of ["literal", "function"]) {
-  testKinds(
-    kinds,
-    `only a stored statechart refuses a getter in its ${form} context`,
-    async (cluster) => {
-      const context = {
-        carts: [{
-          get total() {
-            return 7;
-          },
-        }],
-      };
-      const machine = createMachine({
-        context: form === "literal" ? context : () => context,
-        on: { go: { actions: assign({}) } },
-      });
-      const { ask } = await asking(cluster, machine);
-      for (const key of ["1", "2"]) {
-        const outcome = await ask("go", {}, key);
-        if (storedKinds.includes(cluster.kind)) {
-          assert.match(outcome, /context\.carts\[0\]\.total: it is a getter/);
-        } else assert.equal(outcome.context.carts[0].total, 7);
-      }
-    },
-  );
+  for (const some of [["named", "keyed"], storedKinds] as const) {
+    testKinds(
+      some,
+      `only a stored statechart refuses a getter in its ${form} context`,
+      async (cluster) => {
+        const context = {
+          carts: [{
+            get total() {
+              return 7;
+            },
+          }],
+        };
+        const machine = createMachine({
+          context: form === "literal" ? context : () => context,
+          on: { go: { actions: assign({}) } },
+        });
+        const { ask } = await asking(cluster, machine);
+        for (const key of ["1", "2"]) {
+          const outcome = await ask("go", {}, key);
+          if (storedKinds.includes(cluster.kind)) {
+            assert.match(outcome, /context\.carts\[0\]\.total: it is a getter/);
+          } else assert.equal(outcome.context.carts[0].total, 7);
+        }
+      },
+    );
+  }
 }
 
 const draws: Record<string, (context: any, step: any) => Promise<unknown>> = {
