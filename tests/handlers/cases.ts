@@ -57,7 +57,9 @@ function askAll(cluster: Cluster, actor: Actor, types: readonly string[]) {
 export function troublesOf({ events }: Cluster): string[] {
   return events.filter(({ type }) =>
     /crashed|failed|dropped|warning|suspended/.test(type)
-  ).map((event) => JSON.stringify(event));
+  ).map((event) => JSON.stringify(event))
+    // The simulated clock is an hour ahead of a real database.
+    .filter((text) => !text.includes("but that of the database is"));
 }
 
 export async function keptIn(store: Store): Promise<number> {
