@@ -197,7 +197,10 @@ function warehouse(seen: { steps: number; reads: number }): any {
     (reply as any)(() => seen.reads),
   ];
   return createMachine({
-    context: () => ({ items: [last, { sold: 0 }, ...Array(60_000).fill(0)] }),
+    context: () => ({ items: [0, { sold: 0 }, ...Array(60_000).fill(0)] }),
+    entry: assign(({ context }: any) => ({
+      items: context.items.with(0, last),
+    })),
     on: { sell: { actions }, return: { actions } },
   } as any);
 }

@@ -275,7 +275,8 @@ Deno.test("owed replies cause no further walk of the state", async () => {
   };
   const readsFor = async (isKept: boolean) => {
     const { actor, fleet, settle } = await hosting(createMachine({
-      context: { waiting: [] as unknown[], old: { probe } },
+      context: { waiting: [] as unknown[], old: {} },
+      entry: assign({ old: { probe } }),
       on: {
         wait: {
           actions: [

@@ -139,8 +139,8 @@ Deno.test("events that leave a key without a row unchanged don't each encode its
   let encodings = 0;
   const node = await all.saving(
     createMachine({
-      context: () => ({
-        n: 0,
+      context: { n: 0, kept: {} },
+      entry: assign({
         kept: {
           get field() {
             return encodings++, 1;
