@@ -142,8 +142,10 @@ Deno.test({
     const bar = (await sliderOf(page).boundingBox())!;
     await page.mouse.move(bar.x + bar.width / 2, bar.y + 10);
     await page.mouse.down();
-    await page.mouse.move(bar.x + bar.width * 0.6, bar.y + 10, { steps: 4 });
+    await page.mouse.move(bar.x + 10, bar.y + 10, { steps: 4 });
     await page.mouse.up();
+    await waitForState(page, "rooms/cellar", "not recorded");
+    await page.keyboard.press(".");
     await visit.screenshot("past");
     await waitForState(page, "rooms/cellar", "off");
     await page.getByRole("button", { name: "Go live" }).click();
