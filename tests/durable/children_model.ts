@@ -149,7 +149,9 @@ class Run {
     // Callers may time out, or find their actor parked, done or gone.
     const anyhow = (call: Promise<unknown>) => void call.catch(() => {});
     if (cluster.happens(0.1)) return await this.#create(node, `t${unique}`);
-    if (cluster.happens(0.1)) anyhow(node.host.deleteDone());
+    if (cluster.happens(0.1)) {
+      anyhow(node.host.deleteDone(cluster.clock.wallMs()));
+    }
     if (cluster.happens(0.05)) {
       // A late event, for a child that may be gone.
       const all = cluster.accepted.filter(({ id }) => isChildId(id));

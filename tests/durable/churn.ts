@@ -8,7 +8,12 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { DatabaseSync } from "node:sqlite";
 import pg from "pg";
 import { type Node, startNode } from "rookery";
-import { append, type DurableStore, MemoryStore } from "rookery/durable";
+import {
+  append,
+  type DurableStore,
+  MemoryStore,
+  PostgresStore,
+} from "rookery/durable";
 import { fromPromise, setup } from "xstate";
 import { keyOf } from "../../src/durable/format/receipts.ts";
 import { realClock } from "../../src/ports/clock.ts";
@@ -35,14 +40,19 @@ interface Logged {
   log(name: string): { read(page: object): Promise<readonly { n: number }[]> };
 }
 
-/** Starts a node that hosts `job`, so many days from now. */
+/** Starts a node that hosts `job`, so many days from now. PostgreSQL reports that date too, or nothing would be deleted by it. */
 export async function startAt(
   store: string | DurableStore,
   days: number,
 ): Promise<Node> {
   const wallMs = (atMs?: number) => realClock.wallMs(atMs) + days * DAY_MS;
+  const postgres = String(store).startsWith("postgres:")
+    ? Object.assign(new PostgresStore(String(store)), {
+      readDate: () => Promise.resolve(wallMs()),
+    })
+    : undefined;
   const node = await startNode(
-    { topologies: {}, durable: { store } },
+    { topologies: {}, durable: { store: postgres ?? store } },
     { ...realWorld(), clock: { ...realClock, wallMs } },
   );
   node.host("job", job, {
@@ -50,7 +60,12 @@ export async function startAt(
     deleteDoneAfterMs: DAY_MS / 2,
     forgetDeletedAfterMs: DAY_MS,
   });
-  return node;
+  return Object.assign(node, {
+    async [Symbol.asyncDispose]() {
+      await node.stop();
+      await postgres?.[Symbol.asyncDispose]();
+    },
+  });
 }
 
 /** Half of the actors are deleted by a call, and half by `deleteDoneAfterMs`. `rows` counts the actors that the store has. */

@@ -146,7 +146,7 @@ Deno.test("an actor that was read as done is not deleted in a life in which it i
   assert.equal((await store.load("order/1"))?.seq, 1);
   a.holds = (method) => method === "load";
   const refused = assert.rejects(
-    a.node.host.deleteDone(),
+    a.node.host.deleteDone(clock.wallMs()),
     /restarted or replaced/,
   );
   await clock.advanceAsync(10);

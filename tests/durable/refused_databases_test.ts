@@ -46,10 +46,16 @@ async function openShop(
     : await (server ??= await PostgresServer.start()).newSchema();
   const store = new (isFile ? SqliteStore : PostgresStore)(place, { history });
   if (isSealed) Object.assign(store, { sealText: btoa, unsealText: atob });
-  const durable = { store, lease_ms: patienceMs };
+  const durable = { store, lease_ms: patienceMs }, world = worldAt(dateMs);
+  // The database has the node's date too, or expiries would count from the real one.
+  if (!isFile) {
+    Object.assign(store, {
+      readDate: () => Promise.resolve(world.clock.wallMs()),
+    });
+  }
   const node = await startNode(
     { topologies: {}, warnings: false, durable },
-    worldAt(dateMs),
+    world,
   );
   let hasBug = true;
   hostInvoices(node, () => hasBug);

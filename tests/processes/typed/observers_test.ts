@@ -7,6 +7,7 @@ import {
 } from "xstate";
 import { ActorHandle } from "../../../src/processes/typed/actor_handle.ts";
 import { ActorReference } from "../../../src/processes/typed/actor_reference.ts";
+import { Listeners } from "../../../src/processes/typed/listeners.ts";
 import { waitForCount } from "../../../src/processes/typed/wait_for_count.ts";
 import type { Target } from "../../../src/protocol/messaging/messaging_host.ts";
 import { loneNode } from "../../protocol/lone_node.ts";
@@ -19,6 +20,8 @@ function withHandles() {
     listenerFailed: (error: unknown) => void errors.push(error),
     unreachable: () => "",
     keyAdvice: () => undefined,
+    passRefusal: (refuse: () => void) => refuse(),
+    listeners: new Listeners(() => () => {}),
   };
   const handleOf = (name: string, target: Target = { name, node: "a@h" }) =>
     new ActorHandle(name, target, handles);
