@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { Buffer } from "node:buffer";
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { bundled } from "../support/bundled.ts";
@@ -168,7 +169,7 @@ export class Cluster implements AsyncDisposable {
     const number = this.replicas.length + 1, name = `r${slot}-${number}`;
     const node = isConnected && !isAuditor ? nodes[slot]! : `${name}@127.0.0.1`;
     const distribution = {
-      cookie: folder,
+      cookie: Buffer.from(folder).toString("hex"),
       epmd_port: this.#epmdPort,
       connect: nodes.filter((other) => other !== node),
     };

@@ -144,7 +144,8 @@ Deno.test("a transaction that can't wait for the check of the store gets the res
       web.node.actor("counter", "1").enqueue({ type: "add" }, { transaction }),
     ).then(String, String);
   assert.doesNotMatch(await enqueue(), /use another store/);
-  await fleet.pass(1_000);
+  // The check reads the leases twice: before and after the hosts have confirmed theirs.
+  await fleet.pass(2_500);
   assert.match(await enqueue(), /use another store/);
 });
 
