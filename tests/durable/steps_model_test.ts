@@ -43,7 +43,7 @@ scenario(
     ];
     await check(seed, { ...plan, faults, awaitsAll: true, quitsAt });
   },
-  { count: 96 },
+  { count: 96, known: [2360227208] },
 );
 
 scenario(

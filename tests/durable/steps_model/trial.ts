@@ -15,6 +15,8 @@ export class Trial implements Stage {
   readonly plan: Plan;
   readonly oracle: Oracle;
   isMended = false;
+  /** The round that began with the retry of a function that had quit. */
+  #roundAfterQuit: number | undefined;
   glitches: number;
   quitsAt: number;
   /** How many points it has passed at which a fault could come. */
@@ -201,6 +203,7 @@ export class Trial implements Stage {
     );
     if (this.#dice.chance(0.5)) this.quitsAt = Infinity;
     else this.#acceptedAt = oracle.runs + 1;
+    this.#roundAfterQuit = oracle.round + 1;
     return this.#retry();
   }
 
@@ -245,7 +248,10 @@ export class Trial implements Stage {
     // A step may have used up its attempts, also in an earlier round if no retry has run it since.
     const isSpent = attempts.values().some((all) => {
       const tried = all.filter(({ round }) => round === oracle.round);
-      return tried.length >= 10 ||
+      // A function that quit has left a stored failure unthrown. The retry throws it, which is its first attempt.
+      const isCarried = oracle.round === this.#roundAfterQuit &&
+        all.findLast(({ round }) => round < oracle.round)?.outcome === "failed";
+      return tried.length >= (isCarried ? 9 : 10) ||
         [...tried, ...all.slice(-1)].some(({ hasOwnPolicy, outcome }) =>
           hasOwnPolicy && outcome === "failed"
         );

@@ -271,7 +271,8 @@ Deno.test("a preview says why a handler would refuse, and where it would throw",
   assert.equal(said("pay"), 'pay was refused: {"reason":{"missing":3}}');
   assert.match(
     `${said("bug")}`,
-    /reading 'name'\) \(watch\/preview_test.ts:\d+\)$/,
+    // Engines word the error differently, and on Node and Bun this file is a bundle.
+    /\bname'\) \(watch\/preview_test.[jt]s:\d+\)$/,
   );
   assert.match(`${said("fork")}`, /would create an actor/);
 });
