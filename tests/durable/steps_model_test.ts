@@ -58,7 +58,7 @@ scenario(
       }
     }
   },
-  { count: 4 },
+  { count: 4, known: [731011929] },
 );
 
 for (

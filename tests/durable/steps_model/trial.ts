@@ -15,6 +15,8 @@ export class Trial implements Stage {
   readonly plan: Plan;
   readonly oracle: Oracle;
   isMended = false;
+  /** The latest round in which the replica was restarted. */
+  #restartedRound: number | undefined;
   /** The round that began with the retry of a function that had quit. */
   #roundAfterQuit: number | undefined;
   glitches: number;
@@ -142,6 +144,7 @@ export class Trial implements Stage {
     if (this.#replica.stopped) await sim.settle(this.#replica.stopped);
     await this.#start();
     this.#fault = undefined;
+    this.#restartedRound = this.oracle.round;
     return true;
   }
 
@@ -245,6 +248,9 @@ export class Trial implements Stage {
     if (
       !thrown?.mustHeal || !history.some(({ text }) => text === thrown.text)
     ) return;
+    // A retry that lets a followed failure stay says so, unless a restart comes between that decision and the parking.
+    const mayStay = this.#restartedRound === oracle.round &&
+      oracle.followed.has(thrown.name);
     // A step may have used up its attempts, also in an earlier round if no retry has run it since.
     const isSpent = attempts.values().some((all) => {
       const tried = all.filter(({ round }) => round === oracle.round);
@@ -257,7 +263,7 @@ export class Trial implements Stage {
         );
     });
     oracle.expect(
-      !hasMissedRetry && (this.plan.policy || isSpent),
+      (!hasMissedRetry || mayStay) && (this.plan.policy || isSpent),
       "heals",
       `${thrown.text} stays`,
     );
