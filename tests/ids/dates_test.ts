@@ -6,6 +6,7 @@ import { simulation } from "rookery/sim";
 import { findRefused } from "../../src/durable/operate/refused.ts";
 import { Cluster } from "../postpone/cluster.ts";
 import { crowd } from "./cases.ts";
+import { KnownDates } from "../../src/durable/cluster/dates.ts";
 
 const DAY_MS = 86_400_000;
 
@@ -71,4 +72,24 @@ Deno.test("the lease of a process that was killed an hour ago is no wrong date",
   await cluster.advance(30_000);
   const warnings = cluster.events.filter((it) => it.type === "store_warning");
   assert.deepEqual(warnings, []);
+});
+
+Deno.test("a database with a clock is asked for its date once a minute, and its leases carry none", async () => {
+  let nowMs = 0, reads = 0;
+  const datesOf = (store: object) =>
+    new KnownDates({
+      clock: { nowMs: () => nowMs, wallMs: () => 600_000 + nowMs } as never,
+      store: store as never,
+      peers: () => [],
+      warn: assert.fail,
+    });
+  const dates = datesOf({
+    readDate: () => (reads++, Promise.resolve(600_000 + nowMs)),
+  });
+  assert.deepEqual([dates.about, datesOf({}).about], [{}, { dateMs: 600_000 }]);
+  for (; nowMs <= 120_000; nowMs += 1_000) {
+    await dates.read();
+    dates.review();
+  }
+  assert.equal(reads, 3);
 });
