@@ -160,7 +160,7 @@ Deno.test({
       await typing;
     }
     await eventually(async () =>
-      assert.match((await texts(one)).join(), /,z,z!?xy$/)
+      assert.match((await texts(one)).join(), /,z,zxy!?$/)
     );
   });
 
