@@ -91,8 +91,8 @@ async function trial(seed: number, isSaved: boolean): Promise<void> {
       checks.push(() => counter.check(`${key} ${n}`, value, before + amount));
     };
     const failed = ({ code, message }: any): void => {
-      const isRefused = code === "unhandled" ||
-        /Unknown version|option migrate|lacks event\.amount/.test(message);
+      const isRefused = code === "unhandled" || code !== "timeout" &&
+          /Unknown version|option migrate|lacks event\.amount/.test(message);
       if (isRefused) counter.refused += amount;
       else checks.push(() => assert.match(code, /timeout|stopped|no/, message));
     };
@@ -163,6 +163,6 @@ for (const kind of ["durable", "saved"]) {
   scenario(
     `deployments and rollbacks leave ${kind} actors with each acknowledged event, once`,
     (seed) => trial(seed, kind === "saved"),
-    { count: 32 },
+    { count: 32, known: kind === "durable" ? [943389835] : [] },
   );
 }
