@@ -13,6 +13,7 @@ export interface Make {
   /** False if a subclass overrides the method. */
   readonly hasOwnLoad: boolean;
   readonly hasOwnAppend: boolean;
+  readonly hasOwnCount: boolean;
 }
 
 export interface Abilities {
@@ -24,6 +25,10 @@ export interface Abilities {
   readonly takesBacklogRows: boolean;
   /** Whether an inbox can hold creations, so that an absent actor may have a creation waiting. */
   readonly takesCreations: boolean;
+  /** Whether its `list` knows `anyOf`, `ids` and the order `changed`, unless an override drops them. */
+  readonly listsAnyOf: boolean;
+  /** Another `countMatches` may read only `terms`, and a count doesn't show that. */
+  readonly countsAnyOf: boolean;
 }
 
 /** @param base The prototype of Rookery's class that `store` has or extends. */
@@ -36,6 +41,7 @@ export function makeOf(
     hasHistory: history > 0,
     hasOwnLoad: store.load === base.load,
     hasOwnAppend: store.append === base.append,
+    hasOwnCount: store.countMatches === base.countMatches,
   };
 }
 
@@ -48,6 +54,8 @@ export function abilitiesOf(
     keepsRefused: make?.hasHistory === true,
     takesBacklogRows: store.sealText !== undefined || make?.hasOwnLoad === true,
     takesCreations: make !== undefined,
+    listsAnyOf: make !== undefined,
+    countsAnyOf: make?.hasOwnCount === true,
   };
 }
 
