@@ -4,9 +4,10 @@
  * @module
  */
 import type { DurableCounters } from "../../metrics/durable_counters.ts";
-import type { DurableStore } from "../../ports/store.ts";
+import type { Append, DurableStore } from "../../ports/store.ts";
 import { callersClock, killSignalOf } from "../../ports/killable.ts";
 import type { Clock } from "../../ports/world.ts";
+import type { Changes } from "./changes.ts";
 
 type Method = (...given: unknown[]) => unknown;
 
@@ -32,7 +33,8 @@ const listing = /^(list|count|findValues|readLedger|readLog)/;
 const KILLED_MS = 5_000;
 
 /**
- * Returns a store with the same methods. Their names are the label `operation`.
+ * Returns a store with the same methods. Their names are the label `operation`. All appends of a node pass through it, so
+ * it also reports those to `changes`.
  *
  * Once a simulated node is killed, only `reading` methods reach the store. The others never end, except that of `enqueue`, which fails.
  * The same goes for a call that is under way at the kill, except `listing`: it may take effect, but the node never learns that.
@@ -41,6 +43,7 @@ export function measuredStore(
   store: DurableStore,
   counters: DurableCounters,
   clock: Clock,
+  changes?: () => Changes,
 ): DurableStore {
   const methods = store as unknown as Record<string, Method>;
   const killed = killSignalOf(clock);
@@ -57,10 +60,12 @@ export function measuredStore(
       if (killed?.aborted && !reading.test(name)) return cutOff(name);
       const startMs = counters.nowMs();
       const result = methods[name]!(...given);
-      Promise.resolve(result).then(
-        () => record(startMs, false),
-        () => record(startMs, true),
-      );
+      const end = (hasFailed: boolean): void => {
+        record(startMs, hasFailed);
+        if (name !== "append" || !changes?.().listeners.size) return;
+        changes().check((given[0] as Append[]).map(({ id }) => id), !hasFailed);
+      };
+      Promise.resolve(result).then(() => end(false), () => end(true));
       if (!killed || killed.aborted || listing.test(name)) return result;
       return Promise.resolve(result).then(
         (answer) => killed.aborted ? cutOff(name) : answer,
