@@ -32,10 +32,15 @@ export async function readBacklog(
     const body = receipt?.body;
     return body && rowIn(await store.unsealText?.(body) ?? body);
   }));
-  const byNumber = new Map(
-    rows.flatMap((row, at) => row ? [[numbers[at]!, row] as const] : []),
-  );
-  return { index, byNumber, missing: numbers.length - byNumber.size };
+  let at = 0;
+  const byPath = new Map(index.ranges.map(([path, ranges]) => [
+    path,
+    numbersIn(ranges).flatMap((n) => {
+      const row = rows[at++];
+      return row ? { n, ...row } : [];
+    }),
+  ]));
+  return { index, byPath, missing: rows.filter((row) => !row).length };
 }
 
 /** Saves parsing most states. */
