@@ -17,6 +17,8 @@ export interface Owner {
   readonly host: LoadedActorHost;
   readonly bookkeeping: Bookkeeping;
   readonly stored: Bookkeeping;
+  readonly cursor: string | undefined;
+  readonly isParked: boolean;
   readonly snapshot: AnyMachineSnapshot;
   /** Undefined while the actor is absent. */
   readonly heldIfAny: HeldActor | undefined;

@@ -1,0 +1,282 @@
+/**
+ * A node that waits for many answers of a durable actor asks only what has been answered since its last question. Its callers
+ * get the same answers as if it named all their tags: none waits for a request that the stored state no longer owes.
+ */
+import assert from "node:assert/strict";
+import { postpone, reply } from "rookery";
+import { forEachSeed } from "rookery/sim";
+import { enqueueActions } from "xstate";
+import { type Delivery, Sender } from "../../src/durable/caller/sender.ts";
+import type { Answers } from "../../src/durable/format/message.ts";
+import { parseRecord } from "../../src/durable/format/record.ts";
+import { loadWhole } from "../../src/durable/store/backlog_reads.ts";
+import { RewindingStore } from "../durable/rewinding_store.ts";
+import { seedsOf } from "../support/sim_scenario.ts";
+import { intercepted, lostAnswer } from "../support/store_link.ts";
+import { type Actor, Cluster, name, outcomeOf, upTo } from "./cluster.ts";
+import {
+  account,
+  answer,
+  change,
+  eventsOf,
+  machineOf,
+  patient,
+  type Step,
+} from "./machines.ts";
+import { testStores } from "./stores.ts";
+
+/** Counts what the questions of all nodes name and get. With `ignoresCursor`, a host takes one as if it had no `after`. */
+function watchQuestions(ignoresCursor = () => false) {
+  const { send } = Sender.prototype;
+  const seen = { tags: 0, recent: 0, untold: 0 };
+  Sender.prototype.send = function (delivery: Delivery) {
+    const { message, done } = delivery;
+    if (message.control !== "answers") return send.call(this, delivery);
+    const { after, ...plain } = message;
+    seen.tags += message.tags.length;
+    return send.call(this, {
+      ...delivery,
+      message: ignoresCursor() ? plain : message,
+      done(outcome, ...rest) {
+        const { answers, recent } = Object(outcome) as Partial<Answers>;
+        seen.recent += recent?.length ?? 0;
+        if (answers && after && !recent) seen.untold++;
+        done(outcome, ...rest);
+      },
+    });
+  };
+  return Object.assign(seen, {
+    [Symbol.dispose]: () => void (Sender.prototype.send = send),
+  });
+}
+
+/**
+ * `serve` answers the asks that it names, each with its `n` and `size` further characters. Until then, a `wait` is kept in the
+ * context, and a `buy` or a `look` is postponed. A `look` gets the snapshot.
+ */
+function desk() {
+  const isUnserved = ({ context, event }: Step) =>
+    !context.served.includes(event.n);
+  const text = (n: number, { size }: Step["context"]) =>
+    `${n} ${"x".repeat(size)}`;
+  const answerAtOnce = answer(({ context, event }) => text(event.n, context));
+  const postponed = { ...postpone, guard: isUnserved };
+  return machineOf({
+    context: { kept: {}, served: [], size: 0 },
+    on: {
+      wait: {
+        actions: change(({ context, event }) => ({
+          kept: { ...context.kept, [event.n]: event.reply },
+        })),
+      },
+      buy: [postponed, { actions: answerAtOnce }],
+      look: [postponed, { actions: change(() => ({})) }],
+      serve: {
+        actions: enqueueActions(({ context, event, enqueue }) => {
+          const { all, size = 0 } = event as Step["event"],
+            kept = { ...context.kept };
+          for (const n of all.filter((n: number) => kept[n])) {
+            const to = kept[n];
+            enqueue(reply(() => text(n, { size }), { to: () => to }) as never);
+            delete kept[n];
+          }
+          enqueue.assign({ kept, size, served: [...context.served, ...all] });
+        }),
+      },
+      fail: {
+        actions: change(() => {
+          throw new Error("refused");
+        }),
+      },
+    },
+  });
+}
+
+/** Asks, and notes each outcome under the event's `n`: the number in a reply, "snapshot", or the code of an error. */
+function askInto(
+  outcomes: Map<number, unknown>,
+  actor: Actor,
+  event: { type: string; n: number },
+  id?: string,
+): void {
+  void outcomeOf(actor.ask(event, { ...patient, ...id && { id } })).then((it) =>
+    outcomes.set(
+      event.n,
+      typeof it === "object" ? "snapshot" : parseInt(`${it}`) || it,
+    )
+  );
+}
+
+testStores(
+  "150 waiting callers are answered in their order, and their node names each tag only a few times",
+  async (cluster) => {
+    const late = reply((({ context }: Step) => context.n) as never, {
+      to: (({ context }: Step) => context.caller) as never,
+    });
+    const keep = change(({ event }) => ({ n: event.n, caller: event.reply }));
+    const { actor } = await cluster.run(
+      account(cluster.work(5), [keep, late]),
+    );
+    using seen = watchQuestions();
+    const outcomes = new Map<number, unknown>();
+    for (const event of eventsOf("deposit", upTo(150))) {
+      askInto(outcomes, actor, event);
+      if (event.n > 100) await cluster.advance(2);
+    }
+    await cluster.advance(5_000);
+    assert.deepEqual([...outcomes], upTo(150).map((n) => [n, n]));
+    // With all open tags in each question, it was over 5,000.
+    assert(seen.tags < 750, `${seen.tags} tags`);
+  },
+);
+
+Deno.test("after the database has gone back to the same seq, the caller of a lost request gets an error", async () => {
+  const past = new RewindingStore();
+  await using cluster = new Cluster("durable", { link: () => past.unaware() });
+  const { actor } = await cluster.run(desk());
+  const outcomes = new Map<number, unknown>();
+  for (const event of eventsOf("wait", upTo(30))) {
+    askInto(outcomes, actor, event);
+  }
+  await cluster.advance(100);
+  const { writes } = past;
+  askInto(outcomes, actor, { type: "wait", n: 31 });
+  await cluster.advance(100);
+  past.goBack(past.writes - writes);
+  // Another node's question makes the host keep its answers again, from the seq that the first node knows.
+  const other = cluster.actorAt(await cluster.startCaller());
+  for (const event of eventsOf("wait", upTo(61).slice(31))) {
+    askInto(outcomes, other, event);
+  }
+  await cluster.advance(20_000);
+  assert.deepEqual([...outcomes.keys()], [31]);
+});
+
+Deno.test("many waiting callers learn at once that their actor is parked", async () => {
+  await using cluster = new Cluster("durable", { connectsDirectly: true });
+  const broken = change(() => {
+    throw new Error("broken");
+  });
+  const machine = machineOf({
+    initial: "open",
+    on: { buy: postpone },
+    states: {
+      open: { on: { close: "closing" } },
+      closing: { after: { 10: { actions: broken } } },
+    },
+  });
+  const { actor } = await cluster.run(machine);
+  const asks = eventsOf("buy", upTo(30)).map((event) =>
+    outcomeOf(actor.ask(event, { timeoutMs: 86_400_000 }))
+  );
+  await cluster.advance(100);
+  actor.send({ type: "close" });
+  assert.deepEqual(new Set(await cluster.outcomes(asks)), new Set(["parked"]));
+});
+
+const trialName =
+  "under kills, rewinds, deletions and hosts that can't tell, exactly the callers of owed requests still wait";
+
+Deno.test(trialName, async () => {
+  await forEachSeed(seedsOf(trialName, { count: 32 }), async (seed) => {
+    const past = new RewindingStore();
+    let below = (_end: number): number => 1, isCalm = true;
+    await using cluster = new Cluster("durable", {
+      seed,
+      connectsDirectly: true,
+      link: () =>
+        intercepted(
+          past.connection(),
+          (call, method) =>
+            method === "append" && !isCalm && below(20) === 0
+              ? lostAnswer(call)
+              : call(),
+        ),
+    });
+    const hosts = [
+      await cluster.startHost(desk()),
+      await cluster.startHost(desk()),
+    ];
+    const callers = [await cluster.startCaller(), await cluster.startCaller()];
+    const actors = callers.map((node) => cluster.actorAt(node));
+    await cluster.meet();
+    const { random } = cluster.sim.host("10.0.9.9");
+    below = (end) => random.bytes(1)[0]! % end;
+    using seen = watchQuestions(() => !isCalm && below(10) === 0);
+    // A retry with the same id, from the other node, waits for a tag of the first.
+    const outcomes = new Map<number, unknown>(),
+      retries = new Map<number, unknown>();
+    const asked: number[] = [], retried: number[] = [], unserved: number[] = [];
+    const types = ["wait", "buy", "look"];
+    /** Requests up to this one may have been lost. */
+    let lastLost = 0;
+
+    const ask = async (count: number): Promise<void> => {
+      const again: (() => void)[] = [];
+      for (const _ of upTo(count)) {
+        const n = asked.length + 1, event = { type: types[n % 3]!, n };
+        const at = below(2), id = below(8) === 0 ? `id ${n}` : undefined;
+        asked.push(n);
+        unserved.push(n);
+        askInto(outcomes, actors[at]!, event, id);
+        if (!id) continue;
+        retried.push(n);
+        again.push(() => askInto(retries, actors[1 - at]!, event, id));
+      }
+      await cluster.advance(below(20));
+      again.forEach((retry) => retry());
+    };
+    const compare = async (): Promise<void> => {
+      isCalm = true;
+      await cluster.advance(40_000);
+      const stored = await loadWhole(past.unaware(), `${name}/1`);
+      const { machine } = parseRecord(stored!.state) as Step["context"];
+      const owed = [
+        ...Object.keys(machine?.snapshot.context.kept ?? {}).map(Number),
+        ...(machine?.postponed?.[""] ?? []).map(({ event }: Step) => event.n),
+      ];
+      for (
+        const [all, got] of [[asked, outcomes], [retried, retries]] as const
+      ) {
+        for (const n of all) {
+          if (!got.has(n)) assert(owed.includes(n), `${n} waits in vain`);
+          else if (n > lastLost) {
+            assert(!owed.includes(n), `${n} is still owed`);
+            assert.equal(got.get(n), n % 3 === 2 ? "snapshot" : n);
+          } else if (typeof got.get(n) === "number") {
+            assert.equal(got.get(n), n);
+          }
+        }
+      }
+    };
+
+    await ask(90);
+    for (const step of upTo(48)) {
+      const fault = isCalm ? -1 : below(30);
+      if (fault === 0) {
+        cluster.kill(hosts.shift()!);
+        hosts.push(await cluster.startHost(desk()));
+      } else if (fault === 1) {
+        past.goBack(Math.min(1 + below(6), past.writes));
+        lastLost = asked.length;
+      } else if (fault === 2) {
+        await cluster.settle(callers[0]!.actor(name, "1").delete());
+        lastLost = asked.length;
+        await ask(60);
+      } else if (fault === 3 || fault === 4) {
+        void outcomeOf(actors[0]!.ask({ type: "fail" }));
+      }
+      const all = upTo(1 + below(3)).flatMap(() =>
+        unserved.splice(below(unserved.length), 1)
+      );
+      // Long answers exceed what the actor keeps.
+      const size = !isCalm && below(8) === 0 ? 30_000 : 0;
+      actors[below(2)]!.send({ type: "serve", all, size });
+      await ask(below(4));
+      if (step % 12 > 0) continue;
+      await compare();
+      isCalm = false;
+    }
+    assert(seen.recent > 0, "no question has got recent answers");
+  });
+});
