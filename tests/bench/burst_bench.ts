@@ -8,21 +8,20 @@
  *
  * @module
  */
-import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import process from "node:process";
-import { setImmediate } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
-import { type Node, postpone, reply, startNode } from "rookery";
+import { type Node, postpone, startNode } from "rookery";
 import { MemoryStore } from "rookery/durable";
-import {
-  type AnyStateMachine,
-  assign,
-  createActor,
-  createMachine,
-  fromPromise,
-} from "xstate";
+import { createActor } from "xstate";
 import { needs } from "../support/needs.ts";
+import {
+  account,
+  type Deposit,
+  lateAnswer,
+  measure,
+  type Step,
+} from "./burst/account.ts";
 import { median, roundsOr, type Row, selected } from "./table.ts";
 
 const few = 10;
@@ -40,18 +39,10 @@ const hostOptions: Record<string, object> = {
   durable: {},
 };
 
-/** Makes one deposit, and resolves to the number of deposits so far. */
-type Deposit = () => Promise<number>;
-
 /** The CPU time for each event in one round, in µs. */
 interface Sample {
   readonly fewUs: number;
   readonly manyUs: number;
-}
-
-interface Step {
-  readonly context: { sum: number; caller: (sum: number) => void };
-  readonly event: { reply: (sum: number) => void };
 }
 
 export async function run(): Promise<readonly Row[]> {
@@ -83,27 +74,6 @@ export async function run(): Promise<readonly Row[]> {
   ];
 }
 
-function account(answer: unknown, whileSaving: object): AnyStateMachine {
-  const add = ({ context, event }: Step) => ({
-    sum: context.sum + 1,
-    caller: event.reply,
-  });
-  const save = fromPromise(async () => {});
-  return createMachine({
-    context: { sum: 0 },
-    initial: "idle",
-    states: {
-      idle: {
-        on: { deposit: { target: "saving", actions: assign(add as never) } },
-      },
-      saving: {
-        invoke: { src: save, onDone: { target: "idle", actions: answer } },
-        on: whileSaving,
-      },
-    },
-  } as never);
-}
-
 function floor(): Deposit {
   const answer = ({ context }: Step) => context.caller(context.sum);
   const actor = createActor(account(answer, {})).start();
@@ -119,33 +89,13 @@ function queued(deposit: Deposit): Deposit {
 }
 
 function actorOf(node: Node, kind: string): Deposit {
-  const answer = reply((({ context }: Step) => context.sum) as never, {
-    to: (({ context }: Step) => context.caller) as never,
-  });
-  const machine = account(answer, postpones ? { deposit: postpone } : {});
+  const machine = account(lateAnswer, postpones ? { deposit: postpone } : {});
   if (kind === "named") node.spawn(kind, machine);
   else node.host(kind, machine, hostOptions[kind]);
   const actor = kind === "named" ? node.actor(kind) : node.actor(kind, "1");
   const deposit: Deposit = () =>
     actor.ask({ type: "deposit" }, { timeoutMs: 120_000 });
   return postpones ? deposit : queued(deposit);
-}
-
-/** Makes the deposits in bursts of one for each caller, and checks their answers. Returns the CPU time for each, in µs. */
-async function measure(
-  deposit: Deposit,
-  events: number,
-  callers: number,
-): Promise<number> {
-  const before = process.cpuUsage();
-  for (let sent = 0; sent < events; sent += callers) {
-    const sums = await Promise.all(Array.from({ length: callers }, deposit));
-    assert(sums.every((sum, at) => sum === sums[0]! + at));
-    // Promises alone would keep all timers from running, also that of the saved actor.
-    if ((sent + callers) % many === 0) await setImmediate();
-  }
-  const { user, system } = process.cpuUsage(before);
-  return (user + system) / events;
 }
 
 function genStatem(rounds: number): readonly Sample[] {

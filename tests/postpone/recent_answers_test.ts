@@ -25,25 +25,31 @@ import {
 } from "./machines.ts";
 import { testStores } from "./stores.ts";
 
-/** Counts what the questions of all nodes name and get. With `ignoresCursor`, a host takes one as if it had no `after`. */
+/** Counts what the questions of all nodes name and get, and may delay them. With `ignoresCursor`, one loses its `after`. */
 function watchQuestions(ignoresCursor = () => false) {
   const { send } = Sender.prototype;
-  const seen = { tags: 0, recent: 0, untold: 0 };
+  const seen = {
+    tags: 0,
+    recent: 0,
+    delay: (send: () => void, _from: string): unknown => send(),
+  };
   Sender.prototype.send = function (delivery: Delivery) {
     const { message, done } = delivery;
     if (message.control !== "answers") return send.call(this, delivery);
-    const { after, ...plain } = message;
+    const { after: _, ...plain } = message;
     seen.tags += message.tags.length;
-    return send.call(this, {
+    const watched: Delivery = {
       ...delivery,
       message: ignoresCursor() ? plain : message,
       done(outcome, ...rest) {
-        const { answers, recent } = Object(outcome) as Partial<Answers>;
+        const { recent } = Object(outcome) as Partial<Answers>;
         seen.recent += recent?.length ?? 0;
-        if (answers && after && !recent) seen.untold++;
         done(outcome, ...rest);
       },
-    });
+    };
+    seen.delay(() => send.call(this, watched), delivery.from);
+    // No question is ever cancelled.
+    return () => {};
   };
   return Object.assign(seen, {
     [Symbol.dispose]: () => void (Sender.prototype.send = send),
@@ -125,7 +131,7 @@ testStores(
     }
     await cluster.advance(5_000);
     assert.deepEqual([...outcomes], upTo(150).map((n) => [n, n]));
-    // With all open tags in each question, it was over 5,000.
+    // With all open tags in each question, it was 12,000.
     assert(seen.tags < 750, `${seen.tags} tags`);
   },
 );
@@ -134,22 +140,29 @@ Deno.test("after the database has gone back to the same seq, the caller of a los
   const past = new RewindingStore();
   await using cluster = new Cluster("durable", { link: () => past.unaware() });
   const { actor } = await cluster.run(desk());
-  const outcomes = new Map<number, unknown>();
-  for (const event of eventsOf("wait", upTo(30))) {
-    askInto(outcomes, actor, event);
-  }
-  await cluster.advance(100);
-  const { writes } = past;
-  askInto(outcomes, actor, { type: "wait", n: 31 });
-  await cluster.advance(100);
-  past.goBack(past.writes - writes);
-  // Another node's question makes the host keep its answers again, from the seq that the first node knows.
   const other = cluster.actorAt(await cluster.startCaller());
-  for (const event of eventsOf("wait", upTo(61).slice(31))) {
-    askInto(outcomes, other, event);
+  await cluster.meet();
+  const outcomes = new Map<number, unknown>();
+  for (const event of eventsOf("wait", upTo(40))) {
+    askInto(outcomes, event.n % 2 ? actor : other, event);
   }
-  await cluster.advance(20_000);
-  assert.deepEqual([...outcomes.keys()], [31]);
+  await cluster.advance(100);
+  using seen = watchQuestions();
+  let first: string | undefined;
+  seen.delay = (send, from) => (first ??= from, send());
+  const { writes } = past;
+  askInto(outcomes, actor, { type: "wait", n: 41 });
+  await cluster.advance(100);
+  // The first node asks again only when the host keeps answers for the other, from the same seq.
+  const held: (() => void)[] = [];
+  seen.delay = (send, from) => from === first ? held.push(send) : send();
+  past.goBack(past.writes - writes);
+  askInto(outcomes, other, { type: "wait", n: 42 });
+  await cluster.advance(10_000);
+  seen.delay = (send) => send();
+  held.forEach((send) => send());
+  await cluster.advance(1_000);
+  assert.deepEqual([...outcomes.keys()], [41]);
 });
 
 Deno.test("many waiting callers learn at once that their actor is parked", async () => {
