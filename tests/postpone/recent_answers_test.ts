@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { postpone, reply } from "rookery";
 import { forEachSeed } from "rookery/sim";
-import { enqueueActions } from "xstate";
+import { enqueueActions, fromPromise } from "xstate";
 import { type Delivery, Sender } from "../../src/durable/caller/sender.ts";
 import type { Answers } from "../../src/durable/format/message.ts";
 import { parseRecord } from "../../src/durable/format/record.ts";
@@ -167,24 +167,28 @@ Deno.test("after the database has gone back to the same seq, the caller of a los
 
 Deno.test("many waiting callers learn at once that their actor is parked", async () => {
   await using cluster = new Cluster("durable", { connectsDirectly: true });
-  const broken = change(() => {
-    throw new Error("broken");
-  });
-  const machine = machineOf({
-    initial: "open",
-    on: { buy: postpone },
-    states: {
-      open: { on: { close: "closing" } },
-      closing: { after: { 10: { actions: broken } } },
+  const sync = fromPromise(() => Promise.reject(new Error("down")));
+  const machine = machineOf(
+    {
+      initial: "open",
+      on: { buy: postpone },
+      states: {
+        open: { on: { close: "closing" } },
+        closing: { invoke: { src: "sync" } },
+      },
     },
-  });
-  const { actor } = await cluster.run(machine);
-  const asks = eventsOf("buy", upTo(30)).map((event) =>
-    outcomeOf(actor.ask(event, { timeoutMs: 86_400_000 }))
+    { sync },
   );
+  const work = { sync: { attempts: 2, pauseMs: 100 } };
+  const { actor } = await cluster.run(machine, { work });
+  const outcomes = new Map<number, unknown>();
+  for (const event of eventsOf("buy", upTo(30))) {
+    askInto(outcomes, actor, event);
+  }
   await cluster.advance(100);
   actor.send({ type: "close" });
-  assert.deepEqual(new Set(await cluster.outcomes(asks)), new Set(["parked"]));
+  await cluster.advance(1_000);
+  assert.deepEqual([...outcomes.values()], Array(30).fill("parked"));
 });
 
 const trialName =
