@@ -16,7 +16,7 @@ export interface LiveListOptions<Entry = unknown>
   extends Omit<ListOptions<Entry>, "after" | "fields"> {
   /**
    * Also counts the matches, up to this number, which may be at most 100,000. The node reads so many rows when the list
-   * opens, and keeps them in memory.
+   * opens, and keeps them in memory. To get only the count, pass `limit: 0`.
    */
   readonly countMax?: number | undefined;
 }

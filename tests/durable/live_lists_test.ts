@@ -187,6 +187,36 @@ Deno.test("a slow load delays no other list, and misses no change", async () => 
   assert.equal(second.text, "live a b");
 });
 
+Deno.test("the first list of a node misses no change that a poll has skipped", async () => {
+  await using desk = new Desk();
+  const writer = await desk.writer(), web = await desk.reader();
+  await desk.sim.advanceAsync(1_000);
+  const held = Promise.withResolvers<void>();
+  desk.link = (call, method) =>
+    method === "pollNews" ? held.promise.then(call) : call();
+  await desk.sim.advanceAsync(1_000);
+  const list = await desk.watch(web, { limit: 0, countMax: 9 });
+  await desk.set(writer, "ab");
+  held.resolve();
+  await desk.sim.advanceAsync(1_000);
+  assert.deepEqual([list.text, list.context.count], ["live", 2]);
+});
+
+Deno.test("a change below the page makes no snapshot, and a list that is replaced uses its new options", async () => {
+  await using desk = new Desk();
+  const node = await desk.writer();
+  await desk.set(node, "ab");
+  const list = await desk.watch(node, { limit: 1 });
+  const count = list.seen.length;
+  await desk.set(node, "b", { title: "Below the page" });
+  await desk.sim.advanceAsync(1_000);
+  assert.deepEqual([list.text, list.seen.length], ["live a", count]);
+  const all = fromList("ticket", () => ({}));
+  node.host("list1", all, { ...inMemory, replace: true });
+  await desk.sim.advanceAsync(1_000);
+  assert.equal(list.text, "live a b");
+});
+
 Deno.test("a slow read of changes doesn't put an old row into a newer list", async () => {
   await using desk = new Desk();
   const writer = await desk.writer(), web = await desk.reader();

@@ -162,14 +162,20 @@ class LiveLists implements ChangeListener {
 
   async #read(list: Watched, state: Loading): Promise<void> {
     const { lists, needRows } = this.#source, type = this.#type;
-    const { countMax: _, ...options } = list.options;
+    const { countMax = 0, ...options } = list.options;
+    const onlyCounts = options.limit === 0;
     while (list.state === state) {
       state.isOutdated = false;
       needRows(type);
       const page = await this.#inTime(
-        lists.search(type, { ...options, fields: true }),
+        lists.search(type, {
+          ...options,
+          ...onlyCounts && { limit: 1 },
+          fields: true,
+        }),
       );
-      const needed = Math.max(page.limit, list.options.countMax ?? 0);
+      const size = onlyCounts ? 0 : page.limit,
+        needed = Math.max(size, countMax);
       const limit = needed + Math.max(SPARE_MIN, needed >> 2);
       const search = { ...page, limit };
       const lane = this.#lanes[this.#loads++ % LOADS_MAX] ??= new Mutex();
@@ -179,7 +185,7 @@ class LiveLists implements ChangeListener {
         if (!isWanted()) return;
         const missed = state.missed = new Set<string>();
         const found = await this.#inTime(lists.find(search));
-        const window = new ListWindow(search, found, page.limit, needed);
+        const window = new ListWindow(search, found, size, needed);
         const shown = await this.#inTime(this.#show(list, window));
         if (!isWanted()) return;
         list.state = { is: "current", window };
