@@ -7,20 +7,20 @@ import assert from "node:assert/strict";
 import { type ByKey, startNode } from "rookery";
 import { MemoryStore } from "rookery/durable";
 import { simulation } from "rookery/sim";
+import type { SnapshotFrom } from "xstate";
 import {
-  type Catalog,
-  type Fields,
+  catalog,
   index,
-  readCatalog,
+  type Lots,
+  rowsOf,
 } from "../../docs/examples/auction/server/catalog.ts";
-import { liveList } from "../../docs/examples/auction/server/live_list.ts";
 import { lot } from "../../docs/examples/auction/server/lot.ts";
 import { isFullRun } from "../support/sim_scenario.ts";
-import { mortalStore } from "../support/store_link.ts";
+import { intercepted, mortalStore } from "../support/store_link.ts";
 
 interface Actors {
-  lot: ByKey<typeof lot, Fields>;
-  catalog: ByKey<ReturnType<typeof liveList<Catalog>>>;
+  lot: Lots;
+  catalog: ByKey<typeof catalog>;
 }
 
 /** More than a page of the catalog's query, also after the deletions. */
@@ -32,22 +32,26 @@ Deno.test(`the list of ${lots} lots is right after a bid, deletions and the deat
   let reader: string | undefined, killed: string | undefined = undefined;
   const nodes = await sim.settle(Promise.all(addresses.map(async (address) => {
     const host = sim.host(address);
+    const link = intercepted(store, (call, method, [query]) => {
+      if (method === "list" && Object(query).order === "oldest") {
+        reader = address;
+      }
+      return call();
+    });
     const node = await startNode<Actors>({
       name: `web@${address}`,
       topologies: {},
       distribution: { cookie: "biscuit", connect: ["web@10.0.0.1"] },
-      durable: { store: mortalStore(store, () => address !== killed) },
+      durable: { store: mortalStore(link, () => address !== killed) },
     }, host);
     const input = (key: string) => key;
-    const list = liveList(() => {
-      reader = address;
-      return readCatalog(node, host.clock.wallMs());
-    });
     node.host("lot", lot, { store: { everyMs: 1_000 }, input, index });
-    node.host("catalog", list, { store: false, singleton: "main", input });
+    node.host("catalog", catalog, { store: false, idleMs: 60_000 });
     return node;
   })));
   await sim.advanceAsync(10_000);
+  await sim.settle(nodes[0]!.actor("catalog", "open").snapshot());
+  await sim.advanceAsync(1_000);
   const node = nodes[1 - addresses.indexOf(reader!)]!;
   // The lots close in this order, which isn't that of their keys.
   const keys = Array.from({ length: lots }, (_, at) => `${lots - at}`);
@@ -59,16 +63,18 @@ Deno.test(`the list of ${lots} lots is right after a bid, deletions and the deat
       startCents: 100,
       seconds,
     });
-  const expectList = async (): Promise<Catalog> => {
+  const lists: SnapshotFrom<typeof catalog>[] = [];
+  for (const [at, key] of ["open", "closed"].entries()) {
+    node.actor("catalog", key).subscribe((list) => lists[at] = list as never);
+  }
+  const expectList = async () => {
     await sim.advanceAsync(5_000);
-    const { context: { list, isStale } } = await sim.settle(
-      node.actor("catalog", "main").snapshot(),
-    );
+    const rows = lists.flatMap(({ context }) => rowsOf(context));
     assert.deepEqual(
-      [list?.open, list?.rows.map(({ key }) => key), isStale],
-      [keys.length, [...keys.slice(0, 100), "brief"], false],
+      [lists[0]!.context.count, rows.map(({ key }) => key), lists[0]!.value],
+      [keys.length, [...keys.slice(0, 100), "brief"], "live"],
     );
-    return list as Catalog;
+    return rows;
   };
   const remove = (count: number) =>
     sim.settle(
@@ -77,9 +83,14 @@ Deno.test(`the list of ${lots} lots is right after a bid, deletions and the deat
       ),
     );
   await sim.settle(offer("brief", 1));
-  await sim.settle(
-    Promise.all(keys.map((key, at) => offer(key, 3_600 + 60 * at))),
-  );
+  // The lots that close next are among the oldest.
+  for (let from = 0; from < lots; from += 400) {
+    const some = keys.slice(from, from + 400);
+    await sim.settle(
+      Promise.all(some.map((key, at) => offer(key, 3_600 + 60 * (from + at)))),
+    );
+    await sim.advanceAsync(1_500);
+  }
   await expectList();
 
   await sim.settle(
@@ -94,7 +105,7 @@ Deno.test(`the list of ${lots} lots is right after a bid, deletions and the deat
   sim.network.partition(addresses.map((address) => [address]));
   await sim.advanceAsync(20_000);
   await remove(50);
-  const { rows } = await expectList();
+  const rows = await expectList();
   assert.deepEqual(
     [rows[0]!.title, rows[0]!.cents, rows[100]!.state],
     [`Lot ${lots}`, 700, "unsold"],
@@ -102,48 +113,15 @@ Deno.test(`the list of ${lots} lots is right after a bid, deletions and the deat
   await sim.settle(node.stop());
 });
 
-Deno.test("a live list is stale while reads fail or hang, and stops reading when nobody watches", async () => {
-  const sim = simulation({ seed: 1 });
-  const works = () => Promise.resolve(7);
-  let read = works, reads = 0;
-  const machine = liveList(() => {
-    reads++;
-    return read();
-  });
-  const node = await sim.settle(
-    startNode<{ list: ByKey<typeof machine> }>(
-      { topologies: {} },
-      sim.host("10.0.0.1"),
-    ),
-  );
-  node.host("list", machine, {
-    store: false,
-    input: (key) => key,
-    idleMs: 60_000,
-  });
-  const list = node.actor("list", "a");
-  await sim.settle(list.snapshot());
-  const fails = () => Promise.reject(new Error("The store is down"));
-  const hangs = () => new Promise<number>(() => {});
-  for (read of [works, fails, works, hangs, works]) {
-    await sim.advanceAsync(read === works ? 33_000 : 7_500);
-    const { context } = await sim.settle(list.snapshot());
-    assert.deepEqual([context.list, context.isStale], [7, read !== works]);
-  }
-  await sim.advanceAsync(80_000);
-  reads = 0;
-  await sim.advanceAsync(10_000);
-  assert.equal(reads, 0);
-  await sim.settle(node.stop());
-});
-
-Deno.test("a long auction leads the closed lots when it closes, and an hour later", async () => {
+Deno.test("a long auction leads the closed lots when it closes", async () => {
   const sim = simulation({ seed: 1 }), host = sim.host("10.0.0.1");
   const durable = { store: new MemoryStore() };
   const node = await sim.settle(
     startNode<Actors>({ topologies: {}, durable }, host),
   );
   node.host("lot", lot, { input: (key) => key, index });
+  node.host("catalog", catalog, { store: false, singleton: "closed" });
+  const closed = node.actor("catalog", "closed");
   const offer = {
     type: "offer",
     by: "ann",
@@ -157,14 +135,10 @@ Deno.test("a long auction leads the closed lots when it closes, and an hour late
     await sim.settle(node.actor("lot", key).ask({ ...offer, seconds: 1 }));
   }
   await sim.advanceAsync(40_000);
-  const keysAfter = async (hours: number): Promise<string[]> => {
-    const nowMs = host.clock.wallMs() + hours * 3_600_000;
-    const { rows } = await sim.settle(readCatalog(node, nowMs));
-    return rows.map(({ key }) => key);
-  };
-  keys.reverse();
-  assert.deepEqual(await keysAfter(0), ["long", ...keys.slice(0, 19)]);
-  assert.deepEqual(await keysAfter(1), await keysAfter(0));
-  assert.deepEqual(await keysAfter(2), keys.slice(0, 20));
+  const { context } = await sim.settle(closed.snapshot());
+  assert.deepEqual(
+    rowsOf(context).map(({ key }) => key),
+    ["long", ...keys.reverse().slice(0, 19)],
+  );
   await sim.settle(node.stop());
 });

@@ -58,10 +58,14 @@ export function testAuction(
     assert.match(await run(project, "npm", "test"), /Tests +\d+ passed/);
     await run(project, "npm", "run", "check");
   });
-  test("components and machines reload, and lots keep their bids", [
-    "ip",
-    "chromium",
-  ], develop);
+  test(
+    "the catalog follows changes, components and machines reload, and lots keep their bids",
+    [
+      "ip",
+      "chromium",
+    ],
+    develop,
+  );
   if (!deploys) return;
   test(
     "two nodes close each lot and charge each winner once, through a rolling restart and a database outage",
@@ -88,11 +92,15 @@ async function develop(project: Project): Promise<void> {
   await server.waitFor(/^Open http:/);
   const errors: Error[] = [];
   const page = await visit(browser, errors, "Seller");
+  const visitor = await visit(browser, errors);
+  await visitor.getByText("Nothing is for sale yet.").waitFor();
   await sell(page, "Vase", 3600);
+  await visitor.getByRole("link", { name: "Vase $10.00" }).waitFor();
+  await visitor.getByRole("heading", { name: "Lots (1 open)" }).waitFor();
   await page.getByRole("button", { name: "Log out" }).click();
   await logIn(page, "Buyer");
   await bid(page, 12);
-  await page.getByRole("link", { name: "Vase $12.00" }).waitFor();
+  await visitor.getByRole("link", { name: "Vase $12.00" }).waitFor();
   await page.getByLabel("Title").fill("Draft");
 
   await edit("src/Lot.svelte", "Offered by", "From");
@@ -103,6 +111,8 @@ async function develop(project: Project): Promise<void> {
   await page.getByText("No. Bid at least $13.00.").waitFor();
   await expectBids(page, ["Buyer $12.00"]);
   assert.equal(await page.getByLabel("Title").inputValue(), "Draft");
+  await sell(page, "Lamp", 1);
+  await visitor.getByRole("link", { name: "Lamp $10.00 unsold" }).waitFor();
 
   await page.goto("http://127.0.0.1:3000/#unknown");
   await page.getByText("This lot doesn't exist.").waitFor();

@@ -101,24 +101,17 @@ for (const kind of ["saved", "durable"]) {
       fakes: ["process", "fetch"],
       result: "{ payment, bankVia, fetch }",
     });
-    const list = await load("examples/auction/server/live_list.ts", {
-      fakes: ["console"],
-      result: "{ liveList }",
-    });
     const api = await load("examples/auction/server/api.ts", {
       // The README tells users to remove this option.
       edits: kind === "durable" ? [["store: { everyMs: 1000 },", ""]] : [],
-      fakes: ["payment", "bankVia", "fetch", "liveList"],
+      fakes: ["payment", "bankVia", "fetch"],
       result: "mount",
     });
     await search(async (start) => {
       const charges = new Map<string, unknown>();
       async function server(host: ExploreHost): Promise<Untyped> {
         const node = await startOn(host)({ distribution: {}, durable: {} });
-        const mount = await api({
-          ...await payment(bankOf(host, charges)),
-          ...await list({ console: silent }),
-        });
+        const mount = await api(await payment(bankOf(host, charges)));
         mount(node);
         return node;
       }

@@ -2,15 +2,14 @@
 import type { ByKey, Node } from "rookery";
 import { serve } from "rookery/serve";
 import * as v from "valibot";
-import { type Catalog, type Fields, index, readCatalog } from "./catalog.ts";
-import { liveList } from "./live_list.ts";
+import { catalog, index, type Lots, rowsOf } from "./catalog.ts";
 import { lot } from "./lot.ts";
 import { bankVia, payment } from "./payment.ts";
 import { userOf } from "./session.ts";
 
 export interface Actors {
-  lot: ByKey<typeof lot, Fields>;
-  catalog: ByKey<ReturnType<typeof liveList<Catalog>>>;
+  lot: Lots;
+  catalog: ByKey<typeof catalog>;
   payment: ByKey<typeof payment>;
 }
 
@@ -41,11 +40,10 @@ export function mount(node: Node<Actors>, post: typeof fetch = fetch) {
     forgetDeletedAfterMs: weekSeconds * 1000,
     replace: true,
   });
-  // In memory: one actor reads the list for all visitors.
-  node.host("catalog", liveList(() => readCatalog(node)), {
+  // In memory: all visitors share each list.
+  node.host("catalog", catalog, {
     store: false,
-    singleton: "main",
-    input: (key) => key,
+    idleMs: 60_000,
     replace: true,
   });
   // Durable: each step is committed, so no crash loses a charge.
@@ -77,11 +75,11 @@ export function mount(node: Node<Actors>, post: typeof fetch = fetch) {
     },
     catalog: {
       events: [],
-      authorize: ({ key }) => key === "main",
-      view: ({ context: { list, isStale } }) => ({
-        rows: list?.rows,
-        open: list?.open,
-        isStale,
+      authorize: ({ key }) => key === "open" || key === "closed",
+      view: ({ value, context }) => ({
+        value,
+        rows: rowsOf(context),
+        count: context.count,
       }),
     },
     payment: {

@@ -9,7 +9,15 @@
   import { changeSession, session } from "./session.svelte.ts";
   import TimeLeft from "./TimeLeft.svelte";
 
-  const catalog = prerendered(client.actor("catalog", "main"), undefined);
+  const open = prerendered(client.actor("catalog", "open"), undefined);
+  const closed = prerendered(client.actor("catalog", "closed"), undefined);
+  const lists = $derived([$open, $closed]);
+  // A lot that closes can be in both lists for a moment.
+  const rows = $derived(
+    new Map(
+      lists.flatMap((list) => list?.rows ?? []).map((row) => [row.key, row]),
+    ),
+  );
   const status = useSelector(client.connection, ({ status }) => status);
   let key = $state(location.hash.slice(1));
   let name = $state("");
@@ -48,16 +56,18 @@
   {/if}
   <div>
     <nav aria-labelledby="lots">
-      <h2 id="lots">Lots{$catalog?.open ? ` (${$catalog.open} open)` : ""}</h2>
-      {#if $catalog?.isStale}<p>This list may be out of date.</p>{/if}
-      {#each $catalog?.rows ?? [] as row (row.key)}
+      <h2 id="lots">Lots{$open?.count ? ` (${$open.count} open)` : ""}</h2>
+      {#if lists.some((list) => list?.value === "stale")}
+        <p>This list may be out of date.</p>
+      {/if}
+      {#each rows.values() as row (row.key)}
         <a class="row" href="#{row.key}" aria-current={row.key === key}>
           <span>{row.title}</span>
           <strong>{dollars(row.cents)}</strong>
           <TimeLeft phase={row.state} endsAtMs={row.endsAtMs} />
         </a>
       {:else}
-        <p>{$catalog?.rows ? "Nothing is for sale yet." : "Loading…"}</p>
+        <p>{$open?.value === "live" ? "Nothing is for sale yet." : "Loading…"}</p>
       {/each}
     </nav>
     <Sell />

@@ -54,8 +54,11 @@ test("a bid is refused with its reason", async () => {
 
 test("a visitor can watch, but not bid", async () => {
   await expect(bid("", 1000)).rejects.toMatchObject({ code: "forbidden" });
-  await vi.advanceTimersByTimeAsync(124_000);
-  const { rows } = await as().actor("catalog", "main").snapshot();
+  await vi.advanceTimersByTimeAsync(110_000);
+  const closed = as().actor("catalog", "closed");
+  expect((await closed.snapshot()).rows).toEqual([]);
+  await vi.advanceTimersByTimeAsync(14_000);
+  const { rows } = await closed.snapshot();
   expect(rows).toMatchObject([{ title: "Vase", state: "unsold" }]);
   expect(bank).not.toHaveBeenCalled();
 });
