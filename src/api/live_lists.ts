@@ -9,6 +9,7 @@ import type {
   MetaObject,
   StateMachine,
 } from "xstate";
+import type { NamesOf, OnlyDeclared } from "./actor_types.ts";
 import type { ListedActor, ListOptions } from "./durable_lists.ts";
 
 /** What a machine from `fromList` lists. The rows always have their `fields`. */
@@ -20,6 +21,18 @@ export interface LiveListOptions<Entry = unknown>
    */
   readonly countMax?: number | undefined;
 }
+
+/**
+ * The function that `fromList` takes. `Field` are the names in its `where`. The condition makes the compiler pick `Entry`
+ * first, so that it doesn't widen the literals in the options.
+ */
+export type OptionsOf<Entry, Field extends PropertyKey> = [Entry] extends
+  [unknown] ? (key: string) => LiveListOptions<NoInfer<Entry>> & {
+    readonly where?:
+      | OnlyDeclared<Field, NamesOf<NoInfer<Entry>, "fields">, unknown>
+      | undefined;
+  }
+  : never;
 
 /** The context of a machine from `fromList`. */
 export interface LiveList<Entry = unknown> {

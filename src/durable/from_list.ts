@@ -10,7 +10,9 @@ import type {
   ListMachine,
   LiveList,
   LiveListOptions,
+  OptionsOf,
 } from "../api/live_lists.ts";
+import type { EntryOr, TypeName } from "../api/register.ts";
 import { shown } from "./format/term.ts";
 import { type ListSource, watchList } from "./host/live_lists.ts";
 
@@ -33,13 +35,20 @@ interface Listed {
  *
  * - Each key costs one query when it opens. After that, the node reads only the actors that change, once for all lists. If
  *   pages choose the keys, restrict those in `authorize`.
+ * - The compiler checks the options if you extend `Register`, or write `fromList<Actors["order"]>(…)`.
  * - The rows have all fields of the type's `index`. Leave private ones out in the `view` of `serve`.
  * - If `optionsOf` throws, the call for that key fails. If `node.list` would reject the options, the list is `stale`.
  */
-export function fromList<Entry = unknown>(
-  type: string,
-  optionsOf: (key: string) => LiveListOptions<NoInfer<Entry>>,
-): ListMachine<Entry> {
+export function fromList<
+  Entry = unknown,
+  Name extends TypeName = TypeName,
+  Field extends PropertyKey = never,
+  // Written in place, this would read all entries of `Register`, and make the type of a list among them circular.
+  Chosen = EntryOr<Entry, Name>,
+>(
+  type: Name,
+  optionsOf: OptionsOf<Chosen, Field>,
+): ListMachine<NoInfer<Chosen>> {
   if (typeof type !== "string" || typeof optionsOf !== "function") {
     throw new TypeError(
       'fromList needs a type and a function of the key, as in fromList("order", (key) => ({ where: { shop: key } }))',

@@ -5,6 +5,7 @@
  */
 import assert from "node:assert/strict";
 import config from "../../deno.json" with { type: "json" };
+import { assertRefusals, registeredProgram } from "../api/registered.ts";
 import { documents, linksOf } from "../architecture/documents.ts";
 import { root } from "../architecture/source.ts";
 import { developCounter } from "../examples/new_project.ts";
@@ -89,6 +90,18 @@ Deno.test("the package works from JSR", {
       Object.keys(lock.npm).filter((name) => name.startsWith("xstate@")),
       ["xstate@5.33.3"],
     );
+  });
+
+  await test.step("Register makes the compiler refuse each wrong name", async () => {
+    const file = `${project.cwd}/registered.ts`;
+    await Deno.writeTextFile(file, registeredProgram);
+    const { stderr } = await new Deno.Command(deno, {
+      args: ["check", "--quiet", file],
+      cwd: project.cwd,
+      env: { ...env, NO_COLOR: "1" },
+    }).output();
+    await Deno.remove(file);
+    assertRefusals(decoder.decode(stderr));
   });
 
   // It can't reach the registry, so the installation must have fetched everything, including SQLite's worker.

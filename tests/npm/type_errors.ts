@@ -10,6 +10,7 @@ import {
   mistakes,
   wordingOfTypeScript7,
 } from "../api/mistakes.ts";
+import { assertRefusals, registeredProgram } from "../api/registered.ts";
 
 /** Compiles the mistakes in a project that has the package and TypeScript, and checks the error of each line. */
 export async function testTypeErrors(project: string): Promise<void> {
@@ -51,4 +52,7 @@ export async function testTypeErrors(project: string): Promise<void> {
     if (wanted instanceof RegExp) assert.match(error, wanted);
     else assert.equal(/ TS\d+: (.*)/.exec(error)![1], wanted);
   }
+
+  await Deno.writeTextFile(`${cwd}/registered.mts`, registeredProgram);
+  assertRefusals(await tsc("--noEmit", "registered.mts"));
 }

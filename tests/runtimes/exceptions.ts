@@ -16,6 +16,7 @@ interface Exception {
 
 /** Folders of `tests` whose files are not even loaded, with the reasons. */
 const folders: Readonly<Record<string, string>> = {
+  api: "they check texts, and run Deno's compiler",
   architecture: "they check texts",
   browser: "they serve pages with `Deno.serve`",
   compat: "earlier releases need Deno's import maps",
