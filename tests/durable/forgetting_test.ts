@@ -44,7 +44,7 @@ const note = createMachine({
   output: ({ context }) => context.n,
 });
 
-/** Replicas whose date can jump, since a day of their rounds would take long. */
+/** Replicas whose clocks can jump, since a day of their rounds would take long. */
 class Notes extends Fleet {
   aheadMs = 0;
 
@@ -60,13 +60,14 @@ class Notes extends Fleet {
     const host = this.sim.host.bind(this.sim);
     this.sim.host = (...given) => {
       const world = host(...given), { clock } = world;
-      const wallMs = (atMs?: number) => clock.wallMs(atMs) + this.aheadMs;
-      const { nowMs, setTimeout, clearTimeout } = clock;
+      const nowMs = () => clock.nowMs() + this.aheadMs;
+      const wallMs = (atMs = nowMs()) => clock.wallMs(atMs);
+      const { setTimeout, clearTimeout } = clock;
       return {
         ...world,
         clock: {
           wallMs,
-          nowMs: nowMs.bind(clock),
+          nowMs,
           setTimeout: setTimeout.bind(clock),
           clearTimeout: clearTimeout.bind(clock),
         } as never,
@@ -74,7 +75,7 @@ class Notes extends Fleet {
     };
   }
 
-  /** Moves the date on, and waits for a round of the cleaner. */
+  /** Moves both clocks on, and waits for a round of the cleaner. */
   async later(ms = DAY_MS): Promise<void> {
     this.aheadMs += ms;
     await this.pass(MINUTE_MS + 1_000);

@@ -93,3 +93,29 @@ Deno.test("a database with a clock is asked for its date once a minute, and its 
   }
   assert.equal(reads, 3);
 });
+
+Deno.test("the dates before and between jumps run on for as long as they are asked for", () => {
+  let nowMs = 0, aheadMs = 10 * DAY_MS;
+  const dates = new KnownDates({
+    clock: { nowMs: () => nowMs, wallMs: () => aheadMs + nowMs } as never,
+    store: undefined,
+    peers: () => [],
+    warn: assert.fail,
+  });
+  const daysAhead = (doubtMs: number) =>
+    (dates.earliestMs(doubtMs) - nowMs) / DAY_MS;
+  // Only a writer sees this date.
+  aheadMs = 5 * DAY_MS;
+  dates.behindMs();
+  aheadMs = 30 * DAY_MS;
+  dates.review();
+  nowMs = DAY_MS - 1;
+  assert.deepEqual([daysAhead(DAY_MS), daysAhead(300_000)], [5, 30]);
+  aheadMs = 40 * DAY_MS;
+  assert.deepEqual(
+    [daysAhead(DAY_MS), daysAhead(300_000), daysAhead(0)],
+    [5, 30, 40],
+  );
+  nowMs++;
+  assert.equal(daysAhead(DAY_MS), 30);
+});

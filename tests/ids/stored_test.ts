@@ -85,7 +85,8 @@ Deno.test("a displaced id takes 20 characters, and expires between five minutes 
   assert.deepEqual(packed.older!.map(([, text]) => text.length), [20, 20]);
   const knownAt = (
     wallMs: number,
-  ) => (loaded.expire(wallMs), ["0", "1"].map((id) => !!loaded.find(id)));
+  ) => (loaded.expire(wallMs, wallMs),
+    ["0", "1"].map((id) => !!loaded.find(id)));
   assert.deepEqual(knownAt(300_000), [true, true]);
   assert.deepEqual(knownAt(300_001), [false, true]);
   assert.deepEqual(knownAt(330_001), [false, false]);
@@ -98,7 +99,7 @@ Deno.test("receipts are full with 262,144 displaced ids, until those expire", ()
     older: [[1, text]],
   });
   assert.equal(receipts.isFull, true);
-  receipts.expire(2);
+  receipts.expire(2, 2);
   assert.equal(receipts.isFull, false);
 });
 

@@ -4,10 +4,14 @@
  *
  * PostgreSQL has a clock of its own. With any other store, each process writes its date into its lease.
  *
+ * If this process's date jumps, its former date runs on, and counts as one of these for a while. A process that is alone and
+ * starts with a wrong date can't tell that from a long downtime.
+ *
  * @module
  */
 import type { DurableStore } from "../../ports/store.ts";
 import type { Clock } from "../../ports/world.ts";
+import { IDS_KEPT_MS } from "../../protocol/messaging/request_ids.ts";
 import type { Peer } from "./peers.ts";
 
 /** The date in a lease is rounded down to this, since each change makes the other processes review their work; in ms. */
@@ -40,6 +44,10 @@ export class KnownDates {
   readonly #store: { readDate?(): Promise<number> };
   /** The database's date, and the monotonic time of that answer. */
   #database: { readonly wallMs: number; readonly atMs: number } | undefined;
+  /** How far this process's date is ahead of its monotonic time. */
+  #aheadMs: number;
+  /** The same before each jump of the last day, and the monotonic time of that jump. */
+  #jumps: readonly { readonly aheadMs: number; readonly atMs: number }[] = [];
   #farSinceMs: number | undefined;
   #isReported = false;
 
@@ -47,6 +55,7 @@ export class KnownDates {
     this.#parts = parts;
     this.#clock = parts.clock.plain ?? parts.clock;
     this.#store = Object(parts.store);
+    this.#aheadMs = this.#clock.wallMs() - this.#clock.nowMs();
   }
 
   /** What this process's lease says. */
@@ -56,14 +65,21 @@ export class KnownDates {
     return { dateMs: steps * LEASE_STEP_MS };
   }
 
-  /** This process's date, unless another one is far behind. */
-  earliestMs(): number {
-    const wallMs = this.#parts.clock.wallMs();
-    return Math.min(wallMs, ...this.#far().map(([, fromMs]) => fromMs));
+  /** This process's date, unless another one is far behind. Its jumps don't count until they are `doubtMs` old, a day at most. */
+  earliestMs(doubtMs: number): number {
+    const nowMs = this.#noteJump();
+    return Math.min(
+      this.#parts.clock.wallMs(),
+      ...this.#far().map(([, fromMs]) => fromMs),
+      ...this.#jumps.filter(({ atMs }) => nowMs - atMs < doubtMs)
+        .map(({ aheadMs }) => nowMs + aheadMs),
+    );
   }
 
   /** By how much another date is ahead, if that is far; otherwise 0. */
   behindMs(): number {
+    // Each writer of an expiry asks, so no date that it uses goes unnoticed.
+    this.#noteJump();
     const wallMs = this.#parts.clock.wallMs();
     return Math.max(0, ...this.#far().map(([, , toMs]) => toMs - wallMs));
   }
@@ -82,7 +98,7 @@ export class KnownDates {
   review(): void {
     // The lease of a killed process keeps the date of its death.
     const live = this.#parts.peers().filter(({ isStale }) => !isStale);
-    const [far] = this.#far(live), nowMs = this.#clock.nowMs();
+    const [far] = this.#far(live), nowMs = this.#noteJump();
     this.#farSinceMs = far && (this.#farSinceMs ?? nowMs);
     const isLasting = nowMs - (this.#farSinceMs ?? nowMs) >= LASTING_MS;
     if (isLasting && !this.#isReported) {
@@ -97,11 +113,20 @@ export class KnownDates {
     this.#isReported = isLasting;
   }
 
+  /** Returns the monotonic time. */
+  #noteJump(): number {
+    const atMs = this.#clock.nowMs(), aheadMs = this.#clock.wallMs() - atMs;
+    if (Math.abs(aheadMs - this.#aheadMs) > FAR_MS) {
+      this.#jumps = [...this.#jumps, { aheadMs: this.#aheadMs, atMs }]
+        .filter((jump) => atMs - jump.atMs < IDS_KEPT_MS.durable);
+      this.#aheadMs = aheadMs;
+    }
+    return atMs;
+  }
+
   #far(peers: readonly Peer[] = this.#parts.peers()): readonly Reading[] {
-    const readings = this.#readings(peers);
-    if (readings.length === 0) return readings;
     const wallMs = this.#parts.clock.wallMs();
-    return readings.filter(([, fromMs, toMs]) =>
+    return this.#readings(peers).filter(([, fromMs, toMs]) =>
       wallMs < fromMs - FAR_MS || wallMs > toMs + FAR_MS
     );
   }
