@@ -171,6 +171,23 @@ testKinds(
 
 testKinds(
   kinds,
+  "an ask that waits at a child fails at once if that child is stopped, and names this cause",
+  async (cluster) => {
+    const { actor } = await cluster.run(mall(spawned));
+    const asked = actor.ask({ type: "buy", n: 1 }, patient);
+    await cluster.advance(1_000);
+    const stoppedAtMs = cluster.sim.clock.nowMs();
+    actor.send({ type: "evict" });
+    await assert.rejects(cluster.settle(asked), {
+      code: "unanswered",
+      message: /child (that )?had the request/,
+    });
+    assert(cluster.sim.clock.nowMs() - stoppedAtMs < 1_000);
+  },
+);
+
+testKinds(
+  kinds,
   "an ask that is forwarded waits for the child's reply, or is refused if the child is full",
   async (cluster) => {
     const { actor } = await cluster.run(mall(), { postponedMax: 3 });
