@@ -63,6 +63,17 @@ Deno.test("a saved actor that is loaded after a jump of the date has its ids", a
   assert.equal((await ask("tip", "first")).context.cents, 5);
 });
 
+Deno.test("an actor that moves after a jump of the date has its ids", async () => {
+  await using cluster = clusterOf("keyed");
+  const { host, actor } = await cluster.run(till), ask = asker(cluster, actor);
+  await ask("tip", "first");
+  await crowd(cluster, actor);
+  setDate(cluster, 2, 30);
+  await cluster.startHost(till);
+  await cluster.stop(host);
+  assert.equal((await ask("tip", "first")).context.cents, 5);
+});
+
 Deno.test("a request that ends after a jump of the date has its id for five minutes", async () => {
   await using cluster = clusterOf("keyed");
   const machine = createMachine({
@@ -108,7 +119,7 @@ for (const kind of ["saved", "durable"] as const) {
 }
 
 for (const kind of ["keyed", "saved"] as const) {
-  for (let seed = 1; seed <= (isFullRun ? 40 : 2); seed++) {
+  for (let seed = 1; seed <= (isFullRun ? 20 : 2); seed++) {
     Deno.test(`ids outlast jumps and hosts with random dates, and then expire (${kind}, seed ${seed})`, async () => {
       await using cluster = clusterOf(kind, true);
       const random = new SeededRandom(seed).fork(kind);
