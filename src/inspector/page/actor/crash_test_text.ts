@@ -68,7 +68,7 @@ function textOf(
     ...gaps.length > 0 ? [fillInText] : [],
     code,
     ``,
-    `// Run this before you fix the bug. If it passes, the crash depends on something else, such as the time.`,
+    `// Run this before you fix the bug. If it passes, the crash depends on something else, such as the time, or its step has changed \`context\` in place.`,
     `test(${
       json(`${machineId} handles ${eventText(event?.type ?? "")}`)
     }, () => {`,
