@@ -9,8 +9,9 @@
 import type { EventOf, InputOf } from "./actor_types.ts";
 
 /**
- * Tells the compiler the names of your actors and logs. Extend it in the file that declares your `Actors`, with the name
- * under which you import Rookery:
+ * Tells the compiler the names of your actors and logs.
+ *
+ * Extend it in the file that declares your `Actors`, with the name under which you import Rookery:
  *
  * ```js ignore
  * declare module "rookery" {
