@@ -11,6 +11,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { type Node, startNode, waitForNodes } from "rookery";
 import { PostgresStore } from "rookery/durable";
 import { createMachine } from "xstate";
+import { hostedType } from "../../src/durable/actor/hosted_type.ts";
+import { ledgerOf, marksOf } from "../../src/durable/host/marks.ts";
 import { patient, StoreCluster } from "../durable/store_cluster.ts";
 import { MeteredServer } from "./replicas/metered_server.ts";
 import { counter, job, paced, timer } from "./replicas/work.ts";
@@ -113,12 +115,16 @@ async function rollout(
       INSERT INTO durable_term SELECT 'order/' || n, 'customer', '7', 'active', '{}' FROM generate_series(1, 20000) AS n;
       ANALYZE durable_actor, durable_term`,
   });
+  const options = { index: { customer: () => "7" } };
+  const marks = marksOf(hostedType("order", createMachine({}), options));
+  const ledger = JSON.stringify(["customer", marks]);
+  await stores[0]!.writeLedger(ledgerOf("order"), 0, ledger);
   // Polls stay frequent for a moment after the previous work.
   await sleep(1_500);
   const end = await server.begin("a rollout, for 1,000 indexed actors", 20);
   const passes = stores.map(indexPassOf);
   for (const node of nodes) {
-    node.host("order", createMachine({}), { index: { customer: () => "7" } });
+    node.host("order", createMachine({}), options);
   }
   await Promise.all(passes);
   return await end();

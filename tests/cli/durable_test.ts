@@ -366,18 +366,9 @@ Deno.test("durable check finds the actors that a new version can't continue", as
     1: order/13
 Not in durable_machines.ts: cart`,
   });
-  const renames = (state: string): string =>
-    `\`migrate\` renames the state "${state}" to "paid". Lists see the old name until an actor's next step, so list both`;
   assert.deepEqual(await check("durable_hosting.ts"), {
     code: 0,
     text: `order: 30 fit
-order: these fit, but their data would change
-  ${renames("open")}
-    27: order/10, order/14, order/15, …
-  ${renames("paying")}
-    2: order/11, order/12
-  ${renames("cancelled")}
-    1: order/13
 Not in durable_hosting.ts: cart`,
   });
   const { code, err } = await store.run("check", "deno.json");

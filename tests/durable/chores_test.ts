@@ -38,43 +38,36 @@ Deno.test("only rows that are still deleted, old and without an outbox are forgo
   assert.deepEqual(log, ["dated undated 10000", "forgot old"]);
 });
 
-/** An indexer for the field `a` of one actor. */
+/** An indexer for the field `a` of a type without actors. */
 function setUp() {
-  const world = { isFailing: false, isLosing: false, passes: 0, reads: 0 };
+  const world = { isLosing: false, passes: 0, reads: 0 };
   let text: string | undefined;
   const store = {
-    findUnindexed: () => (world.passes++, { ids: ["m/1"] }),
+    list: () => (world.passes++, []),
     readLedger: () => (world.reads++, { text }),
     writeLedger: (_name: string, _version: unknown, given: string) =>
       !world.isLosing && (text = given),
   };
-  const receive = () =>
-    world.isFailing ? Promise.reject(new Error("down")) : Promise.resolve([]);
   const indexer = new Indexer({
-    store: store as never,
-    lease: { others: [] },
-    host: { isTaking: true, receive },
-  });
-  indexer.add("m", ["a"]);
+    ...{ store, clock: new VirtualClock(), access: {}, changed: () => {} },
+    lease: { others: [], isHeld: true },
+    host: { isTaking: true },
+  } as never);
+  indexer.add("m", { index: { a: () => 1 } } as never);
   return { world, indexer };
 }
 
-for (const trouble of ["isFailing", "isLosing"] as const) {
-  const what = trouble === "isFailing"
-    ? "an actor was missed"
-    : "the store hasn't recorded it";
-  Deno.test(`a field doesn't count as filled in while ${what}`, async () => {
-    const { world, indexer } = setUp();
-    world[trouble] = true;
-    assert.ok(await indexer.continue() <= 1_000);
-    assert.equal(await indexer.isFilled("m", "a"), false);
-    world[trouble] = false;
-    await indexer.continue();
-    assert.equal(await indexer.isFilled("m", "a"), true);
-    await indexer.continue();
-    assert.equal(world.passes, trouble === "isFailing" ? 2 : 1);
-  });
-}
+Deno.test("a field doesn't count as filled in while the store hasn't recorded it", async () => {
+  const { world, indexer } = setUp();
+  world.isLosing = true;
+  assert.ok(await indexer.continue() <= 1_000);
+  assert.equal(await indexer.isFilled("m", "a"), false);
+  world.isLosing = false;
+  await indexer.continue();
+  assert.equal(await indexer.isFilled("m", "a"), true);
+  await indexer.continue();
+  assert.equal(world.passes, 2);
+});
 
 Deno.test("a pass that a new life of the database interrupts fills no field in", async () => {
   const { world, indexer } = setUp(), round = indexer.continue();
@@ -84,7 +77,7 @@ Deno.test("a pass that a new life of the database interrupts fills no field in",
   await indexer.continue();
   indexer.interrupt();
   await indexer.continue();
-  assert.deepEqual([await indexer.isFilled("m", "a"), world.passes], [true, 2]);
+  assert.deepEqual([await indexer.isFilled("m", "a"), world.passes], [true, 1]);
 });
 
 Deno.test("a round that a new life of the database interrupts writes no ledger", async () => {
@@ -164,6 +157,7 @@ Deno.test("an append with a place isn't written while a ticket of its queue wait
 Deno.test("the indexer reads the record of a filled field once, and ends with its pass", async () => {
   const { world, indexer } = setUp();
   await indexer.continue();
+  await indexer.isFilled("m", "a");
   const { reads } = world;
   await indexer.continue();
   assert.deepEqual(

@@ -172,6 +172,9 @@ function applicationMutations(): Readonly<Record<string, [RegExp, Mutation]>> {
       (store) =>
         changed(store, {
           findUnindexed: () => Promise.resolve({ ids: [], last: undefined }),
+          // Only the indexer asks for terms.
+          list: (query) =>
+            query.withTerms ? Promise.resolve([]) : store.list(query),
         }),
     ],
   };

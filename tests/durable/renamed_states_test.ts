@@ -2,15 +2,13 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { type ByKey, type Node, startNode } from "rookery";
-import { createMachine, setup } from "xstate";
-import { hostedType } from "../../src/durable/actor/hosted_type.ts";
-import { checkStored } from "../../src/durable/operate/stored_check.ts";
+import { setup } from "xstate";
 import { ran } from "../cli/client_world.ts";
 import { needs } from "../support/needs.ts";
 import { PostgresServer } from "../support/postgres.ts";
 import { host, migrate, orderOf } from "./renamed_machines.ts";
 import { Replicas } from "./replicas.ts";
-import { migrating, unchanged } from "../support/migrations.ts";
+import { unchanged } from "../support/migrations.ts";
 
 const machines = fileURLToPath(new URL("renamed_machines.ts", import.meta.url));
 
@@ -22,9 +20,9 @@ async function keysIn(node: Node, state: string): Promise<string[]> {
 
 async function rename(store: string): Promise<void> {
   const settings = { topologies: {}, durable: { store }, warnings: false };
-  const check = (...more: string[]) =>
+  const check = () =>
     ran(
-      ["durable", "check", machines, "--store", store, ...more],
+      ["durable", "check", machines, "--store", store],
       () => assert.fail(),
     );
   {
@@ -35,21 +33,8 @@ async function rename(store: string): Promise<void> {
     await before.actor("order", "c").ask({ type: "serve" });
     await assert.rejects(keysIn(before, "meal.preparing"), /has no state/);
   }
-  const reason =
-    '`migrate` renames the state "meal.cooking" to "meal.preparing". Lists see the old name until an actor\'s next step, so list both';
   const { code, out } = await check();
-  assert.deepEqual(
-    [code, ...out],
-    [
-      0,
-      "order: 3 fit",
-      "order: these fit, but their data would change",
-      `  ${reason}`,
-      "    2: order/a, order/b",
-    ],
-  );
-  const { ok, types } = JSON.parse((await check("--json")).out.join(""));
-  assert.deepEqual([ok, types[0].warnings[0].reason], [true, reason]);
+  assert.deepEqual([code, ...out], [0, "order: 3 fit"]);
 
   await using node = await startNode(settings);
   const warnings: string[] = [];
@@ -59,18 +44,16 @@ async function rename(store: string): Promise<void> {
   const ofStates = () => warnings.filter((text) => text.includes("no state"));
   host(node);
   await node.actor("order", "a").ask({ type: "pay" });
-  assert.deepEqual(await keysIn(node, "meal.cooking"), ["b"]);
-  assert.deepEqual(await keysIn(node, "meal.preparing"), ["a"]);
+  assert.deepEqual(await keysIn(node, "meal.preparing"), ["a", "b"]);
   assert.deepEqual(ofStates(), []);
 
-  await node.actor("order", "b").ask({ type: "serve" });
   assert.deepEqual(await keysIn(node, "meal.cooking"), []);
   assert.deepEqual(await keysIn(node, "meal.misspelt"), []);
   assert.equal(ofStates().length, 1);
   assert.deepEqual((await check()).out, ["order: 3 fit"]);
 }
 
-Deno.test("in SQLite, a renamed state is listed by both names, and the check warns of it", async () => {
+Deno.test("in SQLite, a renamed state is listed by its new name", async () => {
   await using stack = new AsyncDisposableStack();
   const folder = await Deno.makeTempDir();
   stack.defer(() => Deno.remove(folder, { recursive: true }));
@@ -78,39 +61,14 @@ Deno.test("in SQLite, a renamed state is listed by both names, and the check war
 });
 
 Deno.test({
-  name:
-    "in PostgreSQL, a renamed state is listed by both names, and the check warns of it",
+  name: "in PostgreSQL, a renamed state is listed by its new name",
   ignore: needs("postgres"),
 }, async () => {
   await using server = await PostgresServer.start();
   await rename(await server.newDatabase());
 });
 
-Deno.test("the check doesn't take a removed region for a renamed state", async () => {
-  await using all = new Replicas();
-  const node = await all.start();
-  node.host("order", orderOf("1", "cooking"));
-  await all.sim.settle(node.actor("order", "a").create());
-  const { music: _, ...states } = orderOf("2", "cooking").config.states!;
-  const type = hostedType(
-    "order",
-    createMachine({ version: "2", type: "parallel", states }),
-    {
-      migrate: migrating((stored) => ({
-        ...stored,
-        value: { meal: "cooking", bill: "open" },
-      })),
-    },
-  );
-  const { actors, misfits, warnings } = await checkStored(
-    all.store,
-    "order",
-    type,
-  );
-  assert.deepEqual([actors, misfits, warnings], [1, 0, undefined]);
-});
-
-Deno.test("the types refuse an old name, and accept the guide's cast", async () => {
+Deno.test("the types refuse an old name, and accept a cast", async () => {
   const guest = setup({}).createMachine({
     initial: "resting",
     states: { resting: {} },

@@ -362,9 +362,8 @@ Deno.test("a state doesn't fit a machine whose new work can't start in it", () =
 Deno.test("the index is written only if a field changes, and a list shows no value that is newer than its term", () => {
   const rig = new Rig({ index: { kind: () => "same" } }).store("add");
   assert.equal(rig.ask("add").append.commit.terms, undefined);
-  const bookkeeping = { senders: [], indexed: 'digest{"title":"newer"}' };
-  const state = JSON.stringify({ bookkeeping });
-  assert.deepEqual(fieldsOf({ title: "#older" }, ["title"], state), {
+  const note = 'digest{"title":"newer"}';
+  assert.deepEqual(fieldsOf({ title: "#older" }, ["title"], note), {
     fields: {},
     isComplete: false,
   });

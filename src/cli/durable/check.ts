@@ -76,7 +76,6 @@ function printReport(
   const sections = [
     [when, additions],
     ["these fit, but may wait for ever, so check them yourself", doubts],
-    ["these fit, but their data would change", report.warnings ?? []],
     [
       "these fit, but lack fields that new actors have. Add them in `migrate` or a schema",
       report.lacking ?? [],

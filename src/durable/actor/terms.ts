@@ -10,11 +10,11 @@ import type { Terms } from "../../ports/coordination.ts";
 import type { StoredStatus } from "../../ports/store.ts";
 import type { Problem } from "./turn.ts";
 import { digest } from "../format/receipts.ts";
-import { type Bookkeeping, parseRecord } from "../format/record.ts";
+import type { Bookkeeping } from "../format/record.ts";
 import { shown, termOf } from "../format/term.ts";
 
 /** The term of a field that can't be computed. No value has it. */
-const FAILED = "?";
+export const FAILED_TERM = "?";
 
 /** An actor also has these while its attempts fail. */
 export const failingTerms: Terms = { "rookery.failing": "true" };
@@ -48,7 +48,7 @@ export function changedTerms(
       terms[field] = fieldTerm(value, "its value");
       if (isDigest(terms[field])) (values ??= {})[field] = value;
     } catch (cause) {
-      terms[field] = FAILED;
+      terms[field] = FAILED_TERM;
       failed.push({
         type: "action",
         error: new Error(`Cannot compute index.${field}`, { cause }),
@@ -70,24 +70,24 @@ export function isDigest(term: string): boolean {
 
 /**
  * The values of these fields, or else of all, as far as they are known. `isComplete` unless indexing the actor again would
- * add some. `state` is needed only if a term is a digest.
+ * add some. The `note` of `changedTerms` is needed only if a term is a digest.
  */
 export function fieldsOf(
   terms: Terms,
   names: readonly string[] = Object.keys(terms),
-  state?: string,
+  note = "",
 ): { fields: Record<string, FieldValue>; isComplete: boolean } {
-  const note = (state && parseRecord(state).bookkeeping.indexed) ?? "";
   const values: Record<string, FieldValue> = JSON.parse(
     note.replace(/^[^{]*/, "") || "{}",
   );
   for (const [name, term] of Object.entries(terms)) {
-    if (term !== FAILED && !isDigest(term)) values[name] = JSON.parse(term);
-    // The state may be newer than the terms.
+    if (term !== FAILED_TERM && !isDigest(term)) {
+      values[name] = JSON.parse(term);
+    } // The state may be newer than the terms.
     else if (termOf(values[name]) !== term) delete values[name];
   }
   const wanted = names.filter((name) =>
-    terms[name] !== FAILED && !Object.hasOwn(failingTerms, name)
+    terms[name] !== FAILED_TERM && !Object.hasOwn(failingTerms, name)
   );
   const known = wanted.filter((name) => Object.hasOwn(values, name));
   return {

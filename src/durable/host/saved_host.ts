@@ -16,6 +16,4 @@ export interface SavedHost {
   /** Someone else has written the row of a key. */
   check(id: string): void;
   wakeForInbox(id: string): void;
-  /** Adds the fields of `index` that a save lacks. Resolves to false if that must be tried again. */
-  fillIn(id: string): Promise<boolean>;
 }

@@ -6,7 +6,9 @@
  *
  * @module
  */
-import type { MachineNode } from "../../xstate/machine_nodes.ts";
+import type { AnyStateMachine } from "xstate";
+import { isStepsMachine } from "../../statecharts/steps_machine.ts";
+import { type MachineNode, nodesOf } from "../../xstate/machine_nodes.ts";
 
 type Path = readonly string[];
 
@@ -17,6 +19,38 @@ export function hasState(
   root: MachineNode | undefined,
 ): boolean {
   const wanted = pathOf(state, root);
+  return activeIn(value, wanted, root).some((path) => startsWith(path, wanted));
+}
+
+/** Whether a state value names a state that a machine lacks, or ends in one that has inner states there. */
+export function isForeign(value: string, machine: AnyStateMachine): boolean {
+  // All of these have the same states, and one more for a function that has failed.
+  if (isStepsMachine(machine)) return false;
+  const [root] = nodesOf(machine);
+  const paths = value === "" ? [[]] : activeIn(value, [], root);
+  return paths.length < pathsIn(value, namesIn(root)).length ||
+    paths.map((path) => nodeAt(root, path))
+      .some((node) => !node || Object.keys(node.states).length > 0);
+}
+
+/** Whether two state values of a machine differ at most in the order of their regions. */
+export function isSameState(
+  one: string,
+  other: string,
+  machine: AnyStateMachine,
+): boolean {
+  const [root] = nodesOf(machine);
+  const sorted = (value: string): string =>
+    JSON.stringify(activeIn(value, [], root).toSorted());
+  return sorted(one) === sorted(other);
+}
+
+/** The path of each region of a state value. If the machine lacks a region, only its possible paths towards `wanted`. */
+function activeIn(
+  value: string,
+  wanted: Path,
+  root: MachineNode | undefined,
+): readonly Path[] {
   const [first, ...regions] = pathsIn(value, [...wanted, ...namesIn(root)]);
   const seen: Path[] = [first!];
   for (const region of regions) {
@@ -35,7 +69,7 @@ export function hasState(
       );
     seen.push(...parents.map((path) => [...path, ...region]));
   }
-  return seen.some((path) => startsWith(path, wanted));
+  return seen;
 }
 
 /** Whether a machine has a state, such as `open.b`. */

@@ -33,15 +33,14 @@ for (const [what, store] of [["saved", { everyMs: 1 }], ["durable"]]) {
 Deno.test("a list shows a new field at once, also a long one, and one that fails is reported", async () => {
   await using all = await withSaves("1");
   const long = "long ".repeat(60), node = await all.withStore();
-  // No search of the store finds the row.
-  all.store.findUnindexed = () => Promise.resolve({ ids: [] });
   node.host("room", room, {
     store: { everyMs: 1_000 },
     index: { long: () => long, bad: () => ({}) },
   });
   const { actors } = await all.settle<any>(node.list("room", { fields: true }));
   assert.deepEqual(actors[0].fields, { long });
-  assert.match(all.seen("state_warning")[0].message, /index.bad/);
+  await all.pass(100);
+  assert.match(all.seen("store_warning")[0].message, /room\/1.*index.bad/);
   await all.ask(node, "1", add);
   await all.pass(1_100);
   assert.equal((await all.storedOf("1")).n, 2);
@@ -56,7 +55,7 @@ Deno.test("a rolling deployment fills a new field in for keys that move, and for
   await all.pass(10_000);
   const moved = node.keyed.count("room");
   assert.ok(moved > 0 && moved < 20 && old.keyed.count("room") === 0);
-  assert.equal((await found(all, node, 1)).length, moved);
+  assert.equal((await found(all, node, 1)).length, 20);
   await all.settle(old.stop());
   await all.pass(2_000);
   assert.equal((await found(all, node, 1)).length, 20);
@@ -72,11 +71,11 @@ Deno.test("a search waits for a new field while its writes fail", async () => {
   const node = await all.saving(room, { index });
   assert.deepEqual(await found(all, node, 1), ["1"]);
   assert.deepEqual(all.seen("store_warning"), [
-    { message: "Cannot fill in the fields of room/1: full" },
+    { message: "Cannot fill in the index: full" },
   ]);
 });
 
-Deno.test("a save that doesn't fit, or has durable parts, gets no new field", async () => {
+Deno.test("a save that doesn't fit gets no new field until it fits", async () => {
   await using all = await withSaves("1");
   const durable = await all.saving(room, { store: undefined });
   const daily = { cron: "0 0 * * *" };
@@ -88,10 +87,13 @@ Deno.test("a save that doesn't fit, or has durable parts, gets no new field", as
   const other = createMachine({ context, initial: "new", states: { new: {} } });
   const node = await all.saving(other, { index });
   assert.deepEqual(await found(all, node, 1), []);
-  assert.match(all.seen("state_warning")[0].message, /stays in the store/);
+  assert.match(all.seen("store_warning")[0].message, /room\/1.*doesn't fit/);
   assert.deepEqual(await rows(), before);
   node.host("room", room, { store: { everyMs: 1 }, index, replace: true });
   await all.pass(1_000);
   assert.deepEqual(await found(all, node, 1), ["1"]);
-  assert.deepEqual((await rows())[1], before[1]);
+  // The one with a schedule is listed too, and keeps that for a durable host.
+  assert.deepEqual(await found(all, node, 0), ["2"]);
+  const { bookkeeping } = JSON.parse((await rows())[1].state);
+  assert.match(JSON.stringify(bookkeeping.schedules), /daily/);
 });

@@ -1,0 +1,63 @@
+/**
+ * A mark is the digest of the code that derives a field or the state value of a type's actors. Each host has its marks in its
+ * lease, and a ledger has those with which all rows agree.
+ *
+ * The ledger is an array: the fields that are filled in, and then the marks. Releases up to 0.14.0 write only the fields.
+ *
+ * @module
+ */
+import type { Ledger, WorkQueues } from "../../ports/queues.ts";
+import type { HostedType } from "../actor/hosted_type.ts";
+import { digest } from "../format/receipts.ts";
+
+/** By the name of a field. A type with `migrate` also has one under `STATE`. */
+export type Marks = Readonly<Record<string, string>>;
+
+/** Stands for the state value among the names of fields. No field can have this name. */
+export const STATE = "rookery.state";
+
+/** Equals no mark of a host. */
+const STALE = "?";
+
+export function marksOf({ index = {}, migrate, version }: HostedType): Marks {
+  const marks = Object.entries(index)
+    .map(([field, read]) => [field, digest(`${read}`)]);
+  if (migrate) marks.push([STATE, digest(`${version} ${migrate}`)]);
+  return Object.fromEntries(marks);
+}
+
+/** The names for which other code may give other results. Another `migrate` may change all of them. */
+export function differing(own: Marks, other: Marks): readonly string[] {
+  if (own[STATE] !== other[STATE]) return Object.keys({ ...own, [STATE]: "" });
+  return Object.keys(own).filter((name) => own[name] !== other[name]);
+}
+
+/** No queue has this name. */
+export function ledgerOf(type: string): string {
+  return `/index/${type}`;
+}
+
+export function readMarks(
+  { text }: Ledger,
+): { readonly filled: readonly string[]; readonly marks: Marks } {
+  const entries: (string | Marks)[] = JSON.parse(text ?? "[]");
+  return {
+    filled: entries.filter((entry) => typeof entry === "string"),
+    marks: entries.find((entry) => typeof entry === "object") ?? {},
+  };
+}
+
+/** Resolves to false if the ledger has changed since it was read. */
+export async function writeMarks(
+  store: WorkQueues,
+  type: string,
+  { version, text: before }: Ledger,
+  filled: readonly string[],
+  marks: Marks,
+  stale: readonly string[] = [],
+): Promise<boolean> {
+  const others = Object.fromEntries(stale.map((name) => [name, STALE]));
+  const text = JSON.stringify([...filled, { ...marks, ...others }]);
+  return text === before ||
+    await store.writeLedger(ledgerOf(type), version, text);
+}

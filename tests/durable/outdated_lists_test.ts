@@ -1,0 +1,209 @@
+/** What searches do while the store's rows are not what the code gives, on the simulated clock. */
+// deno-lint-ignore-file no-explicit-any
+import assert from "node:assert/strict";
+import type { Node } from "rookery";
+import { fromList } from "rookery/durable";
+import { assign, createMachine } from "xstate";
+import { isForeign } from "../../src/durable/host/state_paths.ts";
+import { migrating } from "../support/migrations.ts";
+import { inFullRun } from "../support/sim_scenario.ts";
+import { failure, intercepted } from "../support/store_link.ts";
+import { keysUpTo } from "./fleet.ts";
+import { orderOf } from "./renamed_machines.ts";
+import { Replicas } from "./replicas.ts";
+
+const userOf = (version: string, initial = "here", states = {}) =>
+  createMachine({
+    version,
+    context: { name: "Ann" },
+    initial,
+    states: { [initial]: {}, ...states },
+    on: { set: { actions: assign({ name: ({ event }) => event.name }) } },
+  });
+
+const user = userOf("1");
+const asTyped = { index: { name: ({ context }: any) => context.name } };
+const lowered = {
+  index: { name: ({ context }: any) => context.name.toLowerCase() },
+};
+
+/** All of these have the same text. */
+const through = (change: (name: string) => string) => ({
+  index: { name: ({ context }: any) => change(context.name) },
+});
+
+class Users extends Replicas {
+  /** The methods of the store that nodes have called. */
+  calls: PropertyKey[] = [];
+  failsAppends = false;
+
+  async host(options: object, machine = user): Promise<Node> {
+    const node = await this.start(
+      intercepted(this.store, (call, method, [batch]: any[]) => {
+        this.calls.push(method);
+        const fails = this.failsAppends && method === "append";
+        return fails && batch.length > 0 ? failure() : call();
+      }),
+    );
+    node.host("user", machine, options);
+    return node;
+  }
+
+  async filled(count: number, options: object = asTyped): Promise<Node> {
+    const node = await this.host(options);
+    await this.sim.settle(
+      Promise.all(
+        keysUpTo(count).map((key) => node.actor("user", key).create()),
+      ),
+    );
+    await this.sim.advanceAsync(2_000);
+    return node;
+  }
+
+  set(node: Node, key: string, name: string): Promise<unknown> {
+    return this.sim.settle(node.actor("user", key).ask({ type: "set", name }));
+  }
+
+  stop(node: Node): Promise<void> {
+    return this.sim.settle(node.stop());
+  }
+
+  count(node: Node, filter: string | object): Promise<number | string> {
+    if (typeof filter === "string") filter = { where: { name: filter } };
+    return this.sim.settle(
+      node.count("user", filter).catch(({ code }) => code),
+    );
+  }
+}
+
+Deno.test("a search rejects with busy while a known difference can't be repaired, also on a node that hosts nothing", async () => {
+  await using all = new Users();
+  await all.stop(await all.filled(2));
+  all.failsAppends = true;
+  const node = await all.host(lowered), reader = await all.start();
+  assert.equal(await all.count(node, "ann"), "busy");
+  assert.equal(await all.count(reader, "ann"), "busy");
+  assert.equal(await all.count(node, { state: "here" }), 2);
+  const { actors } = await all.sim.settle(node.list("user", { fields: true }));
+  assert.deepEqual(actors[0]!.fields, { name: "ann" });
+  all.failsAppends = false;
+  assert.equal(await all.count(node, "ann"), 2);
+  assert.equal(await all.count(reader, "ann"), 2);
+});
+
+Deno.test("a change in what a function calls is found, also in what an old host writes last", async () => {
+  await using all = new Users();
+  const old = await all.filled(2, through((name) => name));
+  const node = await all.host(through((name) => name.toLowerCase()));
+  assert.equal(await all.count(node, "ann"), 2);
+  await all.set(old, "1", "Bob");
+  await all.stop(old);
+  await all.sim.advanceAsync(1_000);
+  assert.equal(await all.count(node, "bob"), 1);
+});
+
+Deno.test("a migrate that splits a state by the context, and keeps its name for some, is applied to each actor", async () => {
+  await using all = new Users();
+  const old = await all.filled(120);
+  await all.set(old, "99", "Bob");
+  await all.stop(old);
+  const node = await all.host({
+    migrate: migrating((stored) =>
+      stored.context.name === "Bob" ? { ...stored, value: "away" } : stored
+    ),
+  }, userOf("2", "here", { away: {} }));
+  assert.equal(await all.count(node, { state: "away" }), 1);
+  assert.equal(await all.count(node, { state: "here" }), 119);
+});
+
+Deno.test("a field that comes back has the values of today", async () => {
+  await using all = new Users();
+  await all.stop(await all.filled(120));
+  const without = await all.host({});
+  await all.set(without, "99", "Bob");
+  await all.stop(without);
+  assert.equal(await all.count(await all.host(asTyped), "Bob"), 1);
+});
+
+Deno.test("with the same code, a start loads one page, and a search loads nothing", async () => {
+  await using all = new Users();
+  const options = { ...asTyped, migrate: migrating((stored) => stored) };
+  await all.stop(await all.filled(250, options));
+  all.calls = [];
+  const node = await all.host(options);
+  await all.sim.advanceAsync(2_000);
+  assert.equal(all.calls.filter((name) => name === "load").length, 100);
+  assert.ok(!all.calls.includes("writeLedger"));
+  all.calls = [];
+  const filter = { state: "here", where: { name: "Ann" } };
+  assert.equal(await node.count("user", filter), 250);
+  await node.list("user", { ...filter, fields: true });
+  assert.deepEqual(all.calls, [
+    "findValues",
+    "countMatches",
+    "findValues",
+    "list",
+  ]);
+});
+
+Deno.test("an actor that doesn't fit is listed as it is stored, and is loaded only by the pass", async () => {
+  await using all = new Users();
+  await all.stop(await all.filled(1));
+  const migrate = migrating((stored) => stored);
+  const node = await all.host({ ...asTyped, migrate }, userOf("2", "there"));
+  await all.sim.advanceAsync(1_000);
+  all.calls = [];
+  const { actors } = await node.list("user", { where: { name: "Ann" } });
+  assert.deepEqual(actors.map(({ state }) => state), ["here"]);
+  assert.deepEqual(all.calls, ["list"]);
+  assert.match(all.reported("store_warning").join(), /may miss user\/0/);
+});
+
+Deno.test("the live list of an old host follows its own function, once a new host has written", async () => {
+  await using all = new Users();
+  const old = await all.filled(2);
+  const machine = fromList("user", () => ({ where: { name: "Bob" } }));
+  old.host("board", machine, { store: false, idleMs: 1_000 });
+  let keys: string[] = [];
+  old.actor("board", "a").subscribe(({ context }: any) =>
+    keys = context.actors.map(({ key }: any) => key)
+  );
+  const node = await all.host(lowered);
+  await all.set(node, "1", "Bob");
+  await all.sim.advanceAsync(2_000);
+  assert.deepEqual(keys, ["1"]);
+});
+
+Deno.test("a state value is foreign if the machine lacks one of its states, or has states within one", () => {
+  const machine = orderOf("2", "preparing");
+  const values = {
+    "meal.preparing, bill.open, music": false,
+    "music, bill.paid, meal.served": false,
+    "meal.cooking, bill.open, music": true,
+    "meal.served, bill.open, music, light": true,
+    "meal, bill.open, music": true,
+    "": true,
+  };
+  for (const [value, expected] of Object.entries(values)) {
+    assert.equal(isForeign(value, machine), expected, value);
+  }
+  assert.equal(isForeign("", createMachine({})), false);
+});
+
+Deno.test(
+  inFullRun(
+    "a search that would convert too many rows is busy until the old host has left",
+  ),
+  async () => {
+    await using all = new Users();
+    const old = await all.filled(10_500, {});
+    const node = await all.host({
+      migrate: migrating((stored) => ({ ...stored, value: "there" })),
+    }, userOf("2", "there"));
+    assert.equal(await all.count(node, { state: "there" }), "busy");
+    assert.equal(await all.count(old, { state: "here" }), 10_500);
+    await all.stop(old);
+    await all.sim.advanceAsync(5_000);
+    assert.equal(await all.count(node, { state: "there" }), 10_500);
+  },
+);
