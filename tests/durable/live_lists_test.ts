@@ -5,11 +5,13 @@ import {
   type Append,
   type DurableStore,
   fromList,
+  type Listed,
   type ListQuery,
   type LiveList,
   type LiveListOptions,
 } from "rookery/durable";
 import { assign, createMachine } from "xstate";
+import { ListWindow } from "../../src/durable/host/list_window.ts";
 import {
   type Call,
   failure,
@@ -172,6 +174,39 @@ for (const [name, fault] of Object.entries({ failure, hang })) {
     });
   }
 }
+
+Deno.test("while polls fail, a list is stale, and afterwards it waits for no read from before", async () => {
+  await using desk = new Desk();
+  const writer = await desk.writer(), web = await desk.reader();
+  const first = await desk.watch(web);
+  const releaseRound = desk.holdNext((query) => "ids" in query);
+  await desk.set(writer, "a");
+  await desk.sim.advanceAsync(1_000);
+  const releaseLoad = desk.holdNext(() => true);
+  const second = await desk.watch(web);
+  desk.link = (call, method) => method === "pollNews" ? failure() : call();
+  await desk.sim.advanceAsync(1_000);
+  releaseLoad();
+  await desk.sim.advanceAsync(500);
+  assert.deepEqual([first.text, second.text], ["stale", "stale"]);
+  desk.link = (call) => call();
+  await desk.sim.advanceAsync(2_000);
+  await desk.set(writer, "b");
+  await desk.sim.advanceAsync(1_000);
+  assert.deepEqual([first.text, second.text], ["live a b", "live a b"]);
+  releaseRound();
+});
+
+Deno.test("a window that overflows forgets its last row, and takes none from beyond it", () => {
+  const window = new ListWindow({ type: "t", limit: 2 }, [], 2, 2);
+  const add = (id: string) => window.update(id, { id, seq: 1 } as Listed);
+  [..."bca"].forEach(add);
+  assert.equal(window.isShort, false);
+  window.update("a", undefined);
+  add("d");
+  assert.deepEqual(window.rows.map(({ id }) => id), ["b"]);
+  assert.equal(window.isShort, true);
+});
 
 Deno.test("a slow load delays no other list, and misses no change", async () => {
   await using desk = new Desk();
