@@ -143,8 +143,8 @@ async function trial(seed: number, isSaved: boolean): Promise<void> {
   }
 
   /** Calls may fail: for a fault, or since their actor has ended. */
-  function change(count: number, kind = -1): void {
-    const { node } = pick(replicas), from = pick([0, below(KEYS - count)]);
+  function change(count: number, kind = -1, from = below(KEYS - count)): void {
+    const { node } = pick(replicas);
     for (let n = 0; n < count; n++) {
       const key = count > 9 ? from + n : below(pick([12, KEYS]));
       const job = node.actor("job", String(key).padStart(3, "0"));
@@ -253,6 +253,10 @@ async function trial(seed: number, isSaved: boolean): Promise<void> {
   change(KEYS, 0);
   await sim.advanceAsync(2_000);
   await expectEqual(10_000);
+  // This uses up the spare rows of the lists by key.
+  change(120, 1 + below(3), 0);
+  await sim.advanceAsync(500);
+  await expectEqual();
   for (const version of [2, 2, 1, 1] as const) {
     const old = replicas.find((replica) => replica.version !== version)!;
     await replace(old, version, below(2) === 0);
