@@ -4,75 +4,76 @@
  * @module
  */
 import type { RunningProcess } from "../support/netns.ts";
-import { median, type Row } from "./table.ts";
-import { processorMs } from "./usage.ts";
+import { median, roundsOr, type Row } from "./table.ts";
+import { processorStopwatch } from "./usage.ts";
 
-const rounds = 9;
-/** In these rounds, the runtimes still compile code. */
-const warmUpRounds = 4;
+/** Until a contender has had this much processor time, its runtime still compiles code. */
+const warmUpUs = 1_200_000;
 
-/** Duration of one measurement, in ms. */
-export const forMs = 600;
+/** Ends the warm-up of a contender that mostly waits. */
+const warmUpRoundsMax = 12;
 
 export interface Contender {
   readonly name: string;
+  /** The names of the contenders to compare it with. */
+  readonly bases: readonly string[];
   /** The caller and the callee. */
   readonly processes: readonly RunningProcess[];
-  /** Measures calls per second, for `forMs`. */
-  readonly rate: () => Promise<number>;
+  /** Makes calls for one round. */
+  call(): Promise<{ readonly calls: number; readonly perSecond: number }>;
 }
 
 /** The result of one round. */
 interface Sample {
+  readonly calls: number;
   readonly perSecond: number;
-  /** Processor time of both processes for each call, in µs. */
+  /** Processor time of all processes for each call, in µs. */
   readonly costUs: number;
 }
 
-/** Returns medians. Each comparison names two contenders, and is the median of their ratios within a round. */
+/** Returns medians. A comparison is the median of the ratios within a round. */
 export async function compare(
   contenders: readonly Contender[],
-  comparisons: readonly (readonly [name: string, base: string])[],
 ): Promise<readonly Row[]> {
-  const samples = new Map<string, Sample[]>();
-  for (let round = -warmUpRounds; round < rounds; round++) {
-    for (const contender of contenders) {
-      const { name } = contender;
-      const sample = await measured(contender);
-      if (round >= 0) samples.set(name, [...samples.get(name) ?? [], sample]);
-    }
+  for (const contender of contenders) await warmUp(contender);
+  const rounds: Record<string, Sample>[] = [];
+  while (rounds.length < roundsOr(9)) {
+    const samples: Record<string, Sample> = {};
+    const inTurn = rounds.length % 2 ? contenders.toReversed() : contenders;
+    for (const each of inTurn) samples[each.name] = await measured(each);
+    rounds.push(samples);
   }
-  return [
-    ...[...samples].flatMap(([name, each]) => [
-      row(name, each.map(({ perSecond }) => perSecond), "/s"),
-      row(`${name}: processor`, each.map(({ costUs }) => costUs), "µs"),
-    ]),
-    ...comparisons.flatMap(([name, base]) => {
-      const [own, bases] = [samples.get(name), samples.get(base)];
-      if (!own || !bases) return [];
-      const rates = own.map(({ perSecond }, round) =>
-        perSecond / bases[round]!.perSecond
-      );
-      const costs = own.map(({ costUs }, round) =>
-        bases[round]!.costUs / costUs
-      );
-      return [
-        row(`${name}: times ${base}`, rates),
-        row(`${name}: times ${base}, by processor time`, costs),
-      ];
-    }),
-  ];
+  const figures = [
+    ["CPU time", "costUs", "µs"],
+    ["rate", "perSecond", "/s"],
+  ] as const;
+  return contenders.flatMap(({ name, bases }) =>
+    figures.flatMap(([figure, key, unit]) => [
+      {
+        name: `${name}: ${figure}`,
+        value: median(rounds.map((all) => all[name]![key])),
+        unit,
+      },
+      ...bases.map((base) => ({
+        name: `${name}: ${figure}, times ${base}`,
+        value: median(rounds.map((all) => all[name]![key] / all[base]![key])),
+        unit: "",
+      })),
+    ])
+  );
 }
 
-function row(name: string, values: readonly number[], unit = ""): Row {
-  return { name: `calls, ${name}`, value: median(values), unit };
+async function warmUp(contender: Contender): Promise<void> {
+  // The first round also starts the actors.
+  await contender.call();
+  for (let n = 0, us = 0; n < warmUpRoundsMax && us < warmUpUs; n++) {
+    const { calls, costUs } = await measured(contender);
+    us += calls * costUs;
+  }
 }
 
-async function measured({ processes, rate }: Contender): Promise<Sample> {
-  const spentMs = () =>
-    processes.map(processorMs).reduce((sum, each) => sum + each);
-  const before = spentMs();
-  const perSecond = await rate();
-  const calls = perSecond * forMs / 1_000;
-  return { perSecond, costUs: (spentMs() - before) * 1_000 / calls };
+async function measured({ processes, call }: Contender): Promise<Sample> {
+  const spentNs = processorStopwatch(processes);
+  const { calls, perSecond } = await call();
+  return { calls, perSecond, costUs: spentNs() / 1_000 / calls };
 }

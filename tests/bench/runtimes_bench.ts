@@ -8,10 +8,10 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { bundle } from "../runtimes/bundle.ts";
+import type { Scope } from "../support/beam/driver.ts";
 import { RookeryNode } from "../support/beam/rookery_node.ts";
 import { needs, whereIs } from "../support/needs.ts";
 import { type Host, loneHost } from "../support/netns.ts";
-import { callActor } from "./calls_bench.ts";
 import { deno, median, type Row, table } from "./table.ts";
 import { processorMs, residentMb } from "./usage.ts";
 
@@ -128,7 +128,7 @@ async function calls({ host, command, node }: Running): Promise<number> {
     void node.spawn("doubler", actors.doubler)
   );
   await node.run(({ node }, to) => node.connect(to), callee.node);
-  const call = () => node.run(callActor, "doubler", [callers, callsMs, false]);
+  const call = () => node.run(callDoubler, callers, callsMs);
   // The runtime still compiles the code.
   await call();
   const spentMs = () => processorMs(node.process) + processorMs(callee.process);
@@ -139,3 +139,17 @@ async function calls({ host, command, node }: Running): Promise<number> {
 }
 
 if (import.meta.main) console.log(table(await run()));
+
+/** Returns the calls per second. Runs in the process of the calling node. */
+async function callDoubler(
+  { node, callRate }: Scope,
+  callers: number,
+  forMs: number,
+): Promise<number> {
+  const actor = node.actor("doubler");
+  const call = async (n: number) => {
+    const answer = await actor.ask({ type: "double", n });
+    if (answer !== n * 2) throw new Error(`${answer} is not 2 * ${n}`);
+  };
+  return await callRate(call, callers, forMs);
+}
