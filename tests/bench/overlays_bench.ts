@@ -1,15 +1,16 @@
 /**
  * Overlays beside NATS and Mosquitto: the CPU time of all processes for a delivered event, including the broker, and the
  * delays under loss and on narrow links. Each system has its own LAN of network namespaces. In `bridges`, each program is a
- * client of a node on its host. `tcp` is `node.group(name).broadcast(event)`. `floor` is a bare program on `node:dgram`.
+ * client of a node on its host. `tcp` is `node.group(name).broadcast(event)`. `floor` is `overlays/honest.ts`.
  *
  * Needs root, `ip`, `nft`, `tc`, `openssl` and the brokers, and installs their clients in `dist/overlays`. It takes about
  * five minutes.
  *
- * - `ONLY` selects some of `kinds` in `overlays/systems.ts`. Ratios refer to the first, so `ONLY=released,nodes` compares
- *   with the latest release.
+ * - `ONLY` selects some of `kinds` in `overlays/systems.ts`. Ratios refer to the first and to the floor, so
+ *   `ONLY=released,nodes` compares with the latest release.
  * - `LOADS` selects some of `overlays/loads.ts`.
  * - `ROUNDS` (3) repeats each measurement of CPU time. The systems take turns, and the table has the medians.
+ * - `RUNTIME=node26` runs the programs on Node instead of Deno.
  * - `PROFILE` names a folder, which gets a profile of each process.
  *
  * @module
@@ -29,10 +30,14 @@ import {
   type System,
 } from "./overlays/systems.ts";
 import { releasedCopy } from "./released.ts";
-import { median, type Row, selected, table } from "./table.ts";
+import { median, roundsOr, type Row, selected, table } from "./table.ts";
 
 const library = "tests/bench/overlays/library";
 const isReleased = (name: string) => name.startsWith("released");
+const runtimes: Readonly<Record<string, readonly string[]>> = {
+  deno: [Deno.execPath(), "run", "-A", "--no-config", "--no-lock"],
+  node26: ["node26"],
+};
 
 export async function run(): Promise<readonly Row[]> {
   const all = Object.keys(kinds);
@@ -41,34 +46,33 @@ export async function run(): Promise<readonly Row[]> {
   const chosen = Object.entries(loads).flatMap(([name, load]) =>
     wanted.includes(name) ? [load] : []
   );
+  const [runtime] = selected("RUNTIME", Object.keys(runtimes));
   const brokers = names.flatMap((name) => kinds[name]!.broker?.[0] ?? []);
   if (
     needs("ip", "nft", "tc", "openssl", "npm", ...brokers) || needsRelease()
   ) return [];
 
-  await using copy = await releasedCopy("tests/bench/overlays");
-  await using today = await bundle([`${library}.ts`]);
-  await using released = await bundle([`${copy.folder}/${library}.ts`]);
   await using made = new AsyncDisposableStack();
+  const bundled = async (path: string) =>
+    `${made.use(await bundle([`${path}.ts`])).folder}/${path}.js`;
+  const today = await bundled(library);
+  const copy = names.some(isReleased) &&
+    made.use(await releasedCopy("tests/bench/overlays"));
+  const released = copy ? await bundled(`${copy.folder}/${library}`) : today;
   const systems: System[] = [];
   for (const name of names) {
     const lan = made.use(await segment(chosen[0]!.subscribers + 2));
     if (systems.length === 0) await install(lan.hosts.at(-1)!.address);
-    const folder = isReleased(name)
-      ? `${released.folder}/${copy.folder}`
-      : today.folder;
-    systems.push(await start(name, lan, `${folder}/${library}.js`));
+    const source = isReleased(name) ? released : today;
+    systems.push(await start(name, lan, runtimes[runtime!]!, source));
   }
   for (const system of systems) await measure(system, warmUp);
   const rows: Row[] = [];
   for (const load of chosen) {
     for (const system of systems) await stopFrom(system, load.subscribers + 1);
     await sleep(1_000);
-    // The floor retransmits nothing.
-    const losesPackets = load.lossPercent || load.narrow;
-    const able = systems.filter(({ name }) =>
-      name !== "floor" || !losesPackets
-    );
+    // The floor's window doesn't adapt to a narrow link.
+    const able = systems.filter(({ name }) => name !== "floor" || !load.narrow);
     const results = await compare(able, load);
     // A run is long, and a later load may fail.
     if (load !== chosen.at(-1)) console.error(table(results));
@@ -88,21 +92,23 @@ async function compare(
     systems.flatMap((system, index) => {
       const name = `${load.title}, ${what}: ${system.name}`;
       const values = rounds.map((samples) => samples[index]![key]);
-      const ratios = values.map((value, at) => value / rounds[at]![0]![key]);
-      const row = { name, value: median(values), unit };
-      const ratio = {
-        name: `${name} / ${systems[0]!.name}`,
-        value: median(ratios),
-        unit: "",
-      };
-      return index === 0 ? [row] : [row, ratio];
+      const ratios = systems.slice(0, index).flatMap((base, at) =>
+        at > 0 && base.name !== "floor" ? [] : [{
+          name: `${name} / ${base.name}`,
+          value: median(
+            values.map((it, round) => it / rounds[round]![at]![key]),
+          ),
+          unit: "",
+        }]
+      );
+      return [{ name, value: median(values), unit }, ...ratios];
     });
   if (load.lossPercent) {
     // This load is long and light, so all systems take it at once.
     rounds.push(await Promise.all(systems.map((each) => measure(each, load))));
     return rowsOf("99th percentile of the delay", "percentile99Ms", "ms");
   }
-  const count = load.narrow ? 1 : Number(Deno.env.get("ROUNDS") ?? 3);
+  const count = load.narrow ? 1 : roundsOr(3);
   while (rounds.length < count) {
     const samples: Sample[] = [];
     for (const turn of systems.keys()) {

@@ -8,11 +8,11 @@ import { createRequire } from "node:module";
 import process from "node:process";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
-import { floorPublisher, floorSubscriber } from "./floor.js";
+import { honest } from "./honest.ts";
 import { samplesOf } from "./samples.js";
 
 /** `source` is the bundle of Rookery, or the address of the broker. */
-const [kind, role, source, address, publisher] = process.argv.slice(2);
+const [kind, role, source, address] = process.argv.slice(2);
 const require = createRequire(import.meta.url);
 const ca = readFileSync("cert.pem", "utf8");
 const symmetric_key = "32 random characters, not a word";
@@ -43,10 +43,13 @@ function join(town) {
 }
 
 const starts = {
-  floor: () =>
-    role === "subscriber"
-      ? floorSubscriber(publisher, receive)
-      : floorPublisher(),
+  async floor() {
+    const take = (bytes) => receive(JSON.parse(bytes.toString()));
+    const bus = await honest(
+      new Map(role === "subscriber" ? [["t", take]] : []),
+    );
+    return { ...bus, send: (event) => bus.publish("t", JSON.stringify(event)) };
+  },
   async nats(tls) {
     const { connect } = require("@nats-io/transport-node");
     const nats = await connect({

@@ -54,6 +54,7 @@ export const loads: Readonly<Record<string, Load>> = {
     title: "narrow links, fast broker",
     narrow: "all but the broker's",
   },
+  "100B": { ...steady, title: "events of 100 bytes" },
   "10kB": {
     ...steady,
     title: "events of 10 kB",

@@ -5,7 +5,8 @@
  */
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { RunningProcess, Segment } from "../../support/netns.ts";
+import type { Segment } from "../../support/netns.ts";
+import { processorStopwatch } from "../usage.ts";
 import { type Load, narrowMegabits } from "./loads.ts";
 import { ask, type System } from "./systems.ts";
 
@@ -39,7 +40,7 @@ export async function measure(
     ? lan.hosts.slice(0, given.narrow === "all" ? undefined : -1)
     : [];
   for (const host of limited) await host.limit(narrowMegabits);
-  const before = threadTimesNs(processes);
+  const spentNs = processorStopwatch(processes);
   await ask(publisher!, "send", { ...given, load });
   await sleep(30);
   for (let looks = 0; looks < 100; looks++) {
@@ -48,10 +49,7 @@ export async function measure(
     }
     await sleep(300);
   }
-  let cpuNs = 0;
-  for (const [thread, ns] of threadTimesNs(processes)) {
-    cpuNs += ns - (before.get(thread) ?? 0);
-  }
+  const cpuNs = spentNs();
   if (given.lossPercent) await lose(lan, 0);
   for (const host of limited) await host.limit(undefined);
   const results = await askAll<{ delaysMs: number[]; misplaced: number }>(
@@ -83,24 +81,4 @@ async function lose(lan: Segment, percent: number) {
       percent ? `table ip bench { ${chain}; }` : "delete table ip bench",
     ]);
   }
-}
-
-function threadTimesNs(processes: readonly RunningProcess[]) {
-  const times = new Map<string, number>();
-  for (const { pid } of processes) {
-    for (const { name } of Deno.readDirSync(`/proc/${pid}/task`)) {
-      try {
-        times.set(
-          name,
-          parseInt(
-            Deno.readTextFileSync(`/proc/${pid}/task/${name}/schedstat`),
-          ),
-        );
-      } catch (error) {
-        // An idle thread has just ended.
-        if (!(error instanceof Deno.errors.NotFound)) throw error;
-      }
-    }
-  }
-  return times;
 }

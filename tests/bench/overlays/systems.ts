@@ -53,7 +53,7 @@ keyfile key.pem
 
 /** Installs the clients of the brokers, and creates a certificate for the broker's address. */
 export async function install(address: string): Promise<void> {
-  for (const file of ["host.js", "floor.js", "samples.js", "package.json"]) {
+  for (const file of ["host.js", "honest.ts", "samples.js", "package.json"]) {
     await cp(`${root}tests/bench/overlays/${file}`, `${cwd}/${file}`);
   }
   execFileSync("npm", ["install", "--silent", "--ignore-scripts"], { cwd });
@@ -65,10 +65,14 @@ export async function install(address: string): Promise<void> {
   await writeFile(`${cwd}/mosquitto.conf`, mosquittoSettings);
 }
 
-/** @param bundled The path of Rookery's bundle. */
+/**
+ * @param runtime The command that runs a script.
+ * @param bundled The path of Rookery's bundle.
+ */
 export async function start(
   name: string,
   lan: Segment,
+  runtime: readonly string[],
   bundled: string,
 ): Promise<System> {
   const { program, broker } = kinds[name]!;
@@ -82,11 +86,9 @@ export async function start(
         `--cpu-prof-dir=${folder}/${name}-${role}-${host.address}`,
       ]
       : [];
-    const deno = [Deno.execPath(), "run", "-A", "--no-config", "--no-lock"];
     const source = broker ? server.address : bundled;
-    const publisher = lan.host(0).address;
-    const script = ["host.js", kind, role, source, host.address, publisher];
-    const process = host.spawn([...deno, ...flags, ...script], {
+    const script = ["host.js", kind, role, source, host.address];
+    const process = host.spawn([...runtime, ...flags, ...script], {
       input: true,
       cwd,
     });
