@@ -11,13 +11,22 @@ import { fileURLToPath } from "node:url";
 import { loneHost } from "../support/netns.ts";
 import { type Row, selected } from "./table.ts";
 
-const parts = ["calls", "overlays", "web", "sqlite", "postgres"];
+/** The program of each part. */
+const programs: Readonly<Record<string, string>> = {
+  calls: "calls",
+  refusals: "calls",
+  overlays: "overlays",
+  web: "web",
+  sqlite: "durable",
+  postgres: "durable",
+  workers: "workers",
+  lists: "lists",
+};
 
 export async function run(): Promise<readonly Row[]> {
   const rows: Row[] = [];
-  for (const part of selected("ONLY", parts)) {
-    const isDurable = part === "sqlite" || part === "postgres";
-    const file = `breadth/${isDurable ? "durable" : part}.ts`;
+  for (const part of selected("ONLY", Object.keys(programs))) {
+    const file = `breadth/${programs[part]}.ts`;
     const script = fileURLToPath(new URL(file, import.meta.url));
     await using host = await loneHost();
     const output = await host.run([Deno.execPath(), "run", "-A", script, part]);

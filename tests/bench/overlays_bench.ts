@@ -109,6 +109,8 @@ async function compare(
     return rowsOf("99th percentile of the delay", "percentile99Ms", "ms");
   }
   const count = load.narrow ? 1 : roundsOr(3);
+  // Each load runs other code, which V8 must compile first.
+  for (const system of load.narrow ? [] : systems) await measure(system, load);
   while (rounds.length < count) {
     const samples: Sample[] = [];
     for (const turn of systems.keys()) {

@@ -11,7 +11,7 @@ import { processorStopwatch } from "./usage.ts";
 const warmUpUs = 1_200_000;
 
 /** Ends the warm-up of a contender that mostly waits. */
-const warmUpRoundsMax = 12;
+const warmUpRoundsMax = 50;
 
 export interface Contender {
   readonly name: string;
