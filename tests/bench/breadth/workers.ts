@@ -92,13 +92,16 @@ function jobsOf(node: Node, type: string): Side {
         durable: { store, lease_ms: 60_000 },
       }),
     );
-    node.host("pooled", job, { work: { run: { perNode: { concurrency } } } });
+    node.host("pooled", job, {
+      requireCreate: true,
+      work: { run: { perNode: { concurrency } } },
+    });
     return node;
   };
   const worker = await start("worker", slots);
   const coordinator = await start("coordinator", 0);
   await coordinator.connect("worker@127.0.0.1");
-  worker.host("free", job);
+  worker.host("free", job, { requireCreate: true });
   await paired(`${jobs} jobs`, 1, {
     "plain SQL": await plainQueue(pool),
     "without slots": jobsOf(worker, "free"),
