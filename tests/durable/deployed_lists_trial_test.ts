@@ -230,7 +230,10 @@ for (const isSaved of [false, true]) {
     scenario(
       `lists of ${size} ${kind} actors follow the code through deployments`,
       (seed) => trial(seed, isSaved, size),
-      { count: size < 100 ? 24 : 6 },
+      {
+        count: size < 100 ? 24 : 6,
+        known: isSaved && size < 100 ? [4247425438] : [],
+      },
     );
   }
 }

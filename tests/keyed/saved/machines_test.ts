@@ -163,3 +163,20 @@ Deno.test("events that leave a key without a row unchanged don't each encode its
   await all.pass(260);
   assert.equal((await all.storedOf("1")).n, 1);
 });
+
+Deno.test("a step is saved although its state has the same text as the earlier version's", async () => {
+  await using all = new SavingNodes();
+  const machineOf = (version: string) =>
+    createMachine({ ...counter.config, version, states: { counting: {} } });
+  const migrate = migrating((stored, version) => {
+    const n = Number(stored.context.n) - (version === "1" ? 1 : 0);
+    return { ...stored, context: { n } };
+  });
+  for (const version of ["1", "2"]) {
+    const node = await all.saving(machineOf(version), { migrate });
+    await all.ask(node, "a", add);
+    await all.settle(node.stop());
+  }
+  const node = await all.saving(machineOf("2"), { migrate });
+  assert.deepEqual(await all.contextOf(node, "a"), { n: 1 });
+});
