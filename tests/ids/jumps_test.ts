@@ -63,6 +63,25 @@ Deno.test("a saved actor that is loaded after a jump of the date has its ids", a
   assert.equal((await ask("tip", "first")).context.cents, 5);
 });
 
+for (const why of ["ahead", "behind", "often suspended"] as const) {
+  Deno.test(`the ids of a saved actor that is loaded for each call expire on a host that is ${why}`, async () => {
+    await using cluster = clusterOf("saved", why !== "often suspended");
+    setDate(cluster, 1, why === "behind" ? -1 : 1);
+    const { actor } = await alone(cluster, till, { idleMs: 1_000 });
+    const ask = asker(cluster, actor);
+    await ask("tip", "first");
+    await crowd(cluster, actor);
+    for (let load = 1; load <= 34; load++) {
+      await cluster.advance(10_000);
+      if (why === "often suspended") setDate(cluster, 1, 1 + load);
+      await ask("noise", `load ${load}`);
+      if (load !== 28) continue;
+      assert.equal((await ask("tip", "first")).context.cents, 5);
+    }
+    assert.equal((await ask("tip", "first")).context.cents, 10);
+  });
+}
+
 Deno.test("an actor that moves after a jump of the date has its ids", async () => {
   await using cluster = clusterOf("keyed");
   const { host, actor } = await cluster.run(till), ask = asker(cluster, actor);
