@@ -93,3 +93,18 @@ Deno.test("a repeated send that no node can run times out", async () => {
     ["timeout"],
   );
 });
+
+Deno.test("a repeated ask without a time limit rarely loads its actor, and holds up no other call", async () => {
+  await using all = new SavingNodes(1);
+  const actor = await beforeTheLoss(all);
+  const reply = actor.ask({ type: "add" }, { timeoutMs: Infinity });
+  reply.catch(() => {});
+  await all.pass(50_000);
+  const crashes = all.seen("actor_crashed").length;
+  assert.ok(crashes >= 1 && crashes <= 3, `${crashes} crashes`);
+  const startMs = all.sim.clock.nowMs();
+  await assert.rejects(all.settle(actor.snapshot()), misfit);
+  await startNewer(all);
+  assert.equal(await all.settle(reply), 3);
+  assert.ok(all.sim.clock.nowMs() - startMs < 10_000);
+});
