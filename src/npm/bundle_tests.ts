@@ -13,6 +13,7 @@ import config from "../../deno.json" with { type: "json" };
 const root = Deno.realPathSync(new URL("../../", import.meta.url));
 const denoApi = `${root}/tests/runtimes/deno_api.ts`;
 const [outdir, ...entryPoints] = Deno.args;
+const hasTests = entryPoints.some((path) => path.endsWith("_test.ts"));
 
 /** Resolves `rookery` and its modules to the sources, as deno.json does. */
 const ownModules: esbuild.Plugin = {
@@ -33,21 +34,27 @@ const files: esbuild.Plugin = {
       const { path } = module;
       const text = await Deno.readTextFile(path);
       const file = path.slice(root.length + 1);
-      const usesDeno = /^(docs|tests)\//.test(file) && path !== denoApi &&
-        /\bDeno\./.test(text);
+      const isTest = /^(docs|tests)\//.test(file);
+      const usesDeno = isTest && path !== denoApi && /\bDeno\./.test(text);
       const prelude = usesDeno ? `import { Deno } from "${denoApi}"; ` : "";
       const url = JSON.stringify(`file://${encodeURI(path)}`);
-      const contents = text
+      const contents = prelude + text
         .replaceAll("import.meta.url", url)
         .replaceAll(
           /import\.meta\.resolve\(("\.[^"]*")\)/g,
           `new URL($1, ${url}).href`,
         )
         .replaceAll("import.meta.main", `${entryPoints.includes(file)}`);
-      return {
-        contents: prelude + contents,
-        loader: path.endsWith(".ts") ? "ts" : "js",
-      };
+      const loader = path.endsWith(".ts") ? "ts" : "js";
+      if (!isTest || !hasTests) return { contents, loader };
+      // Tests compare the names of their own functions. Keeping Rookery's too would make Node a third slower.
+      const { code } = await esbuild.transform(contents, {
+        loader,
+        keepNames: true,
+        sourcefile: path,
+        sourcemap: "inline",
+      });
+      return { contents: code, loader: "js" };
     });
   },
 };
@@ -70,8 +77,6 @@ await esbuild.build({
       'import { createRequire } from "node:module"; const require = createRequire(import.meta.url);',
   },
   target: "node26",
-  // Tests compare the names of functions. Programs are bundled as in the package.
-  keepNames: entryPoints.some((path) => path.endsWith("_test.ts")),
   sourcemap: "linked",
   // `pg` works without its native part.
   external: ["bun:test", "pg-native"],
