@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import type { Append, DurableStore, WorkPolicy } from "rookery/durable";
 import { assign, createMachine, fromPromise } from "xstate";
 import { intercepted } from "../support/store_link.ts";
+import { someOf } from "../support/sim_scenario.ts";
 import { keysUpTo } from "./fleet.ts";
 import { Replicas } from "./replicas.ts";
 
@@ -94,7 +95,7 @@ Deno.test("a step of limited work takes two appends, and no other call", async (
   assert.deepEqual(all.calls, Array(20).fill("append"));
 });
 
-for (const count of [1, 4]) {
+for (const count of someOf("steady load", [1, 4])) {
   Deno.test(`steady load on ${count} replicas leaves the ledger alone, also after work has waited`, async () => {
     await using all = new Jobs();
     let calls = 0;

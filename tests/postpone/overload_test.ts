@@ -1,5 +1,6 @@
 /** A worker that does 10 jobs a second gets 20 a second for a minute, and then 8. Each caller waits for 5 s. */
 import assert from "node:assert/strict";
+import { someOf } from "../support/sim_scenario.ts";
 import { type Cluster, kinds, outcomeOf, testKinds } from "./cluster.ts";
 import { worker } from "./machines.ts";
 
@@ -36,7 +37,7 @@ function outcomesFrom(calls: readonly Call[], fromMs: number): Set<unknown> {
 }
 
 testKinds(
-  kinds,
+  someOf("twice the capacity", kinds),
   "at twice the capacity, the excess gets busy, and all callers succeed again 2 s later",
   async (cluster) => {
     const { calls } = await overload(cluster, {});
@@ -49,7 +50,7 @@ testKinds(
 );
 
 testKinds(
-  kinds,
+  someOf("small postponedMax", kinds),
   "with a small postponedMax, an overloaded worker stays fully used, and wastes no work",
   async (cluster) => {
     const { calls, begun } = await overload(cluster, { postponedMax: 25 });

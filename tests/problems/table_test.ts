@@ -5,6 +5,7 @@ import type { About, Finding } from "../../src/problems/finding.ts";
 import { noteProblems } from "../../src/problems/from_events.ts";
 import { kinds } from "../../src/problems/kinds.ts";
 import { Problems, rowsMax } from "../../src/problems/table.ts";
+import { isFullRun } from "../support/sim_scenario.ts";
 
 function actor(name: string): About {
   return { part: "actor", actor: name };
@@ -94,7 +95,7 @@ Deno.test("each error has its place, and the first one its whole stack", () => {
 });
 
 Deno.test("a flood leaves table and log bounded, and hides no other kind", () => {
-  const table = new Table(), long = "x".repeat(100_000);
+  const table = new Table(), long = "x".repeat(isFullRun ? 100_000 : 12_000);
   table.raise(
     5_000,
     1,
