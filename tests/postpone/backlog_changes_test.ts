@@ -114,6 +114,26 @@ Deno.test("after random changes, the rows are the events that wait, and only cha
   );
 });
 
+Deno.test("an append that changes each of 1,000 events reads each row and each request only a few times", () => {
+  let reads = 0;
+  const counted = <Item>(list: readonly Item[]) =>
+    new Proxy(list, { get: (_, key) => (reads++, Reflect.get(list, key)) });
+  const owed = Array.from({ length: 1_000 }, (_, n) => ({ tag: `tag ${n}` }));
+  const bookkeeping = {
+    ...newBookkeeping("1", undefined),
+    owed: counted(owed),
+  };
+  const append = (untilMs: number, before?: BacklogRows) => {
+    const events = owed.map(({ tag }) => textOf({ path: "", tag, untilMs }));
+    return intoRows([["", events]], bookkeeping, before, 0);
+  };
+  const { index, byPath } = append(1).backlog!;
+  const rows = counted(byPath.get("")!);
+  const { receipts } = append(2, { index, byPath: new Map([["", rows]]) });
+  assert.equal(receipts!.length, 2_000);
+  assert(reads < 30_000, `${reads} reads`);
+});
+
 Deno.test("the searches among owed requests agree with a filter, for tags in any order", () => {
   const tags = fc.uniqueArray(fc.nat(12).map(String));
   fc.assert(fc.property(tags, tags, (open, named) => {
