@@ -3,9 +3,15 @@
  * get the same answers as if it named all their tags: none waits for a request that the stored state no longer owes.
  */
 import assert from "node:assert/strict";
+import * as fc from "fast-check";
 import { postpone, reply } from "rookery";
 import { forEachSeed } from "rookery/sim";
 import { enqueueActions, fromPromise } from "xstate";
+import { LateReplies } from "../../src/durable/actor/late_replies.ts";
+import {
+  RecentAnswers,
+  type Settled,
+} from "../../src/durable/actor/recent_answers.ts";
 import { type Delivery, Sender } from "../../src/durable/caller/sender.ts";
 import type { Answers } from "../../src/durable/format/message.ts";
 import { parseRecord } from "../../src/durable/format/record.ts";
@@ -189,6 +195,44 @@ Deno.test("many waiting callers learn at once that their actor is parked", async
   actor.send({ type: "close" });
   await cluster.advance(1_000);
   assert.deepEqual([...outcomes.values()], Array(30).fill("parked"));
+});
+
+// Crashes park an actor as it is loaded, so the questions of two nodes in that turn may still have the stored cursor.
+Deno.test("a parked actor never says that nothing has happened since a cursor", () => {
+  const actor = {
+    host: { references: {} },
+    stored: { owed: upTo(30).map((n) => ({ tag: `${n}` })) },
+    heldIfAny: {},
+    cursor: "7 stamp",
+    isParked: false,
+  };
+  const late = new LateReplies(actor as never), cursor = late.keepRecent()!;
+  assert.deepEqual(late.settledAfter(cursor), []);
+  actor.isParked = true;
+  assert.equal(late.settledAfter(cursor), undefined);
+});
+
+Deno.test("an actor tells all outcomes since a cursor, unless it would keep more appends than it owes requests", () => {
+  const append = fc.record({ isAsked: fc.boolean(), count: fc.nat(2) });
+  const appends = fc.array(append, { maxLength: 40, size: "max" });
+  fc.assert(fc.property(appends, fc.nat(20), (appends, owed) => {
+    const recent = new RecentAnswers("0");
+    const made = appends.map(({ isAsked, count }, at) => {
+      const cursor = isAsked ? recent.giveCursor() : undefined;
+      const settled = upTo(count)
+        .map((n): Settled => [`${at} ${n}`, { type: "done" }]);
+      recent.add(`${at + 1}`, settled, owed);
+      return { cursor, settled };
+    }).filter(({ cursor, settled }) => cursor || settled.length > 0);
+    made.forEach(({ cursor }, at) => {
+      if (!cursor) return;
+      const since = made.slice(at), all = since.flatMap((it) => it.settled);
+      assert.deepEqual(
+        recent.after(cursor, []),
+        since.length > owed ? undefined : all,
+      );
+    });
+  }));
 });
 
 const trialName =
