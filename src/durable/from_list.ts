@@ -14,7 +14,7 @@ import type {
 } from "../api/live_lists.ts";
 import type { EntryOr, TypeName } from "../api/register.ts";
 import { shown } from "./format/term.ts";
-import { type ListSource, watchList } from "./host/live_lists.ts";
+import { type ListSource, SLOW, watchList } from "./host/live_lists.ts";
 
 /** A list keeps so many rows in memory, and a quarter more. */
 const COUNT_MAX = 100_000;
@@ -29,9 +29,9 @@ interface Listed {
  * Host it with `store: false`, and with `idleMs` or `singleton`, on nodes that have the store. All viewers of a key share one
  * list, and a change that any replica stores shows within a second.
  *
- * Its state is `loading`, and then `live`. While the list can't be read, it is `stale`: it keeps its rows, `error` has the
- * reason, and the node tries again. A list starts as `loading` without rows, also after its node has died. So subscribe to it;
- * for one answer, call `node.list`.
+ * Its state is `loading`, and then `live`. While the list can't be read, or the store takes over 2 s to answer, it is `stale`:
+ * it keeps its rows, `error` has the reason, and the node tries again. A list starts as `loading` without rows, also after its
+ * node has died. So subscribe to it; for one answer, call `node.list`.
  *
  * - Each key costs one query when it opens. After that, the node reads only the actors that change, once for all lists. If
  *   pages choose the keys, restrict those in `authorize`.
@@ -65,7 +65,11 @@ export function fromList<
   const machine = setup({
     types: { context: {} as LiveList, events: {} as Listed },
     actors: { rows },
-    guards: { isRead: ({ event }) => event.change.error === undefined },
+    guards: {
+      isRead: ({ event }) => event.change.error === undefined,
+      isSlow: ({ event: { change } }) =>
+        change.error === SLOW && !change.actors,
+    },
     actions: { take: assign(({ event }) => event.change) },
   }).createMachine({
     id: "list",
@@ -83,7 +87,10 @@ export function fromList<
     },
     initial: "loading",
     states: {
-      loading: { description: "Waits for its first rows." },
+      loading: {
+        description: "Waits for its first rows.",
+        on: { "rookery.listed": { guard: "isSlow" } },
+      },
       live: { description: "Has the current rows." },
       stale: { description: "Can't be read, and keeps its last rows." },
     },

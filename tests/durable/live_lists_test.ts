@@ -163,7 +163,7 @@ for (const [name, fault] of Object.entries({ failure, hang })) {
       desk.link = (call, method) =>
         method === (only ?? method) ? fault() : call();
       await desk.set(writer, "b");
-      await desk.sim.advanceAsync(fault === failure ? 1_000 : 10_000);
+      await desk.sim.advanceAsync(fault === failure ? 1_000 : 2_500);
       assert.equal(list.text, "stale a");
       assert.match(list.context.error!, /answer|not read/);
       const late = await desk.watch(web);
@@ -197,6 +197,56 @@ Deno.test("while polls fail, a list is stale, and afterwards it waits for no rea
   releaseRound();
 });
 
+Deno.test("while a poll is late, a list is stale, although it shows the changes of its own node", async () => {
+  await using desk = new Desk();
+  const writer = await desk.writer();
+  const web = await desk.writer({}, hidingWriters(desk.linked));
+  const list = await desk.watch(web), held = Promise.withResolvers<void>();
+  const { link } = desk;
+  desk.link = (call, method) =>
+    method === "pollNews" ? held.promise.then(call) : call();
+  await desk.sim.advanceAsync(2_500);
+  assert.equal(list.text, "stale");
+  await desk.set(web, "a");
+  await desk.sim.advanceAsync(1_000);
+  assert.equal(list.text, "stale a");
+  desk.link = link;
+  held.resolve();
+  await desk.sim.advanceAsync(500);
+  assert.deepEqual([list.text, list.context.error], ["live a", undefined]);
+  await desk.sim.settle(writer.stop());
+});
+
+Deno.test("a list is live again after a slow read that only another list needed", async () => {
+  await using desk = new Desk();
+  const writer = await desk.writer(), web = await desk.reader();
+  const all = await desk.watch(web), { link } = desk;
+  const other = await desk.watch(web, { where: { tenant: "other" } });
+  const held = Promise.withResolvers<void>();
+  desk.link = (call, method) =>
+    method === "load" ? held.promise.then(call) : call();
+  await desk.set(writer, "a", { title: "Café" });
+  await desk.sim.advanceAsync(6_000);
+  assert.equal(all.text, "stale");
+  desk.link = link;
+  held.resolve();
+  await desk.sim.advanceAsync(1_000);
+  assert.deepEqual([all.text, other.text], ["live a", "live"]);
+});
+
+Deno.test("a list without viewers ends, although its rows keep changing", async () => {
+  await using desk = new Desk();
+  const writer = await desk.writer(), web = await desk.reader();
+  web.host("all", fromList("ticket", () => ({})), inMemory);
+  await desk.sim.settle(web.actor("all", "a").snapshot());
+  for (let n = 0; n < 20; n++) {
+    if (n === 15) desk.rows = 0;
+    await desk.set(writer, "a", { title: `${n}` });
+    await desk.sim.advanceAsync(1_000);
+  }
+  assert.equal(desk.rows, 0);
+});
+
 Deno.test("a window that overflows forgets its last row, and takes none from beyond it", () => {
   const window = new ListWindow({ type: "t", limit: 2 }, [], 2, 2);
   const add = (id: string) => window.update(id, { id, seq: 1 } as Listed);
@@ -216,6 +266,8 @@ Deno.test("a slow load delays no other list, and misses no change", async () => 
   const second = await desk.watch(web);
   await desk.set(writer, "b");
   await desk.sim.advanceAsync(1_000);
+  assert.deepEqual([first.text, second.text], ["live a b", "loading"]);
+  await desk.sim.advanceAsync(6_000);
   assert.deepEqual([first.text, second.text], ["live a b", "loading"]);
   release();
   await desk.sim.advanceAsync(1_000);

@@ -24,8 +24,11 @@ import type { Lists, Search } from "./lists.ts";
 /** Shortest time between two rounds, and the time between a failure and the next load, in ms. */
 const ROUND_MS = 250, RETRY_MS = 1_000;
 
-/** Time after which a load or a round makes its lists stale, in ms. */
-const SLOW_MS = 5_000;
+/** Time after which a load, a round or a poll makes its lists stale, in ms. */
+const SLOW_MS = 2_000;
+
+/** The error of those lists. */
+export const SLOW = `The list was not read within ${SLOW_MS / 1_000} s`;
 
 /** For how long a write that has failed may still take effect, in ms. */
 const LATE_WRITE_MS = 120_000;
@@ -100,6 +103,8 @@ class LiveLists implements ChangeListener {
   #loads = 0;
   /** Whether a round runs, or the pause after it. An outage replaces a round that hangs. */
   #round: object | undefined;
+  /** While it is, changes of other replicas may be missing. */
+  #isPollLate = false;
   #hasWarned = false;
 
   constructor(source: ListSource, type: string) {
@@ -114,6 +119,7 @@ class LiveLists implements ChangeListener {
     const list: Watched = { options, listener, state, failures: 0 };
     this.#all.add(list);
     this.#load(list);
+    if (this.#all.size === 1) this.awaitPoll(this.#source.access.changes.poll);
     return () => {
       list.state = { is: "closed" };
       if (!this.#all.delete(list) || this.#all.size > 0) return;
@@ -141,6 +147,19 @@ class LiveLists implements ChangeListener {
       this.#changed.clear();
     }
     for (const list of this.#all) this.#load(list);
+  }
+
+  awaitPoll(poll: Promise<unknown>): void {
+    const cancel = this.#ifSlow(() => {
+      this.#isPollLate = true;
+      return this.#all;
+    });
+    // The store's health reports a failure.
+    poll.then(() => {
+      cancel?.();
+      this.#isPollLate = false;
+      this.#startRound();
+    }, () => cancel?.());
   }
 
   #load(list: Watched): void {
@@ -196,8 +215,14 @@ class LiveLists implements ChangeListener {
     }
   }
 
+  /** A round without changes only ends the staleness of lists that have caught up. */
   #startRound(): void {
-    if (this.#round || this.#changed.size === 0) return;
+    const hasCaughtUp = ({ state, told }: Watched): boolean =>
+      state.is === "current" && told?.error === SLOW && !this.#isPollLate;
+    if (this.#round) return;
+    if (this.#changed.size === 0 && !this.#all.values().some(hasCaughtUp)) {
+      return;
+    }
     const { access: { health }, clock, forAll } = this.#source;
     if (health.isFailing) return this.#changed.clear();
     const round = this.#round = {}, startMs = clock.nowMs();
@@ -251,7 +276,8 @@ class LiveLists implements ChangeListener {
     const actors = await Promise.all(
       rows.slice(0, shown).map((row) => this.#actorOf(row, search)),
     );
-    return { actors: actors.filter((row) => !!row), count, error: undefined };
+    const error = this.#isPollLate ? SLOW : undefined;
+    return { actors: actors.filter((row) => !!row), count, error };
   }
 
   /** Long fields take a read, which all lists share. If that finds a newer row, it depends on the search whether that belongs. */
@@ -266,14 +292,16 @@ class LiveLists implements ChangeListener {
       for (const id of incomplete) void Promise.allSettled([lists.index(id)]);
       return actors[0];
     };
+    const ifSame = (actor?: ListedActor): ListedActor | undefined =>
+      actor?.status === row.status && actor.state === row.value &&
+        Object.entries(actor.fields ?? {})
+          .every(([name, value]) => termOf(value) === row.terms?.[name])
+        ? actor
+        : undefined;
     if (!this.#actors.has(row)) {
-      this.#actors.set(row, read({ type, withTerms, limit: 1 }));
+      this.#actors.set(row, read({ type, withTerms, limit: 1 }).then(ifSame));
     }
-    const actor = await this.#actors.get(row);
-    const isSame = actor?.status === row.status && actor.state === row.value &&
-      Object.entries(actor.fields ?? {})
-        .every(([name, value]) => termOf(value) === row.terms?.[name]);
-    return isSame ? actor : await read(search);
+    return await this.#actors.get(row) ?? await read(search);
   }
 
   /** Makes the lists that depend on a task stale if it is slow, and loads them again if it fails. */
@@ -281,12 +309,7 @@ class LiveLists implements ChangeListener {
     listsOf: () => readonly Watched[],
     task: Promise<void>,
   ): Promise<void> {
-    const cancel = this.#source.limitMs === Infinity
-      ? undefined
-      : this.#after(SLOW_MS, () => {
-        const error = `The list was not read within ${SLOW_MS / 1_000} s`;
-        for (const list of listsOf()) this.#tell(list, { error });
-      });
+    const cancel = this.#ifSlow(listsOf);
     try {
       await task;
     } catch (error) {
@@ -294,6 +317,16 @@ class LiveLists implements ChangeListener {
     } finally {
       cancel?.();
     }
+  }
+
+  /** Makes lists stale after a while, unless its result is called. */
+  #ifSlow(listsOf: () => Iterable<Watched>): (() => void) | undefined {
+    if (this.#source.limitMs === Infinity) return undefined;
+    return this.#after(SLOW_MS, () => {
+      for (const list of listsOf()) {
+        if (list.state.is !== "failed") this.#tell(list, { error: SLOW });
+      }
+    });
   }
 
   #fail(list: Watched, error: string): void {

@@ -11,11 +11,20 @@ export interface ChangeListener {
   check(ids: readonly string[], isSettled: boolean): void;
   /** Any actor of the type may have changed. */
   reload(): void;
+  /** `poll` resolves once it has reported the changes of other replicas. */
+  awaitPoll(poll: Promise<unknown>): void;
 }
 
 export class Changes {
   /** By the type of actors. */
   readonly listeners: Map<string, ChangeListener> = new Map();
+  /** The latest one. */
+  poll: Promise<unknown> = Promise.resolve();
+
+  awaitPoll<Result>(poll: Promise<Result>): Promise<Result> {
+    for (const listener of this.listeners.values()) listener.awaitPoll(poll);
+    return this.poll = poll;
+  }
 
   check(ids: readonly string[], isSettled = true): void {
     for (const [type, listener] of this.listeners) {
