@@ -24,7 +24,7 @@ interface Actors {
 }
 
 /** More than a page of the catalog's query, also after the deletions. */
-const lots = isFullRun ? 5_000 : 1_200;
+const lots = isFullRun ? 5_000 : 400;
 
 Deno.test(`the list of ${lots} lots is right after a bid, deletions and the death of its replica`, async () => {
   const sim = simulation({ seed: 1 }), store = new MemoryStore();
@@ -33,7 +33,10 @@ Deno.test(`the list of ${lots} lots is right after a bid, deletions and the deat
   const nodes = await sim.settle(Promise.all(addresses.map(async (address) => {
     const host = sim.host(address);
     const link = intercepted(store, (call, method, [query]) => {
-      if (method === "list" && Object(query).order === "oldest") {
+      if (
+        method === "list" && Object(query).order === "newest" &&
+        !Object(query).ids
+      ) {
         reader = address;
       }
       return call();
@@ -53,8 +56,8 @@ Deno.test(`the list of ${lots} lots is right after a bid, deletions and the deat
   await sim.settle(nodes[0]!.actor("catalog", "open").snapshot());
   await sim.advanceAsync(1_000);
   const node = nodes[1 - addresses.indexOf(reader!)]!;
-  // The lots close in this order, which isn't that of their keys.
-  const keys = Array.from({ length: lots }, (_, at) => `${lots - at}`);
+  // The newest lot comes first. Batches of lots are saved at once, and those are sorted by key.
+  const keys = Array.from({ length: lots }, (_, at) => `${10_000 + lots - at}`);
   const offer = (key: string, seconds: number) =>
     node.actor("lot", key).ask({
       type: "offer",
@@ -83,18 +86,15 @@ Deno.test(`the list of ${lots} lots is right after a bid, deletions and the deat
       ),
     );
   await sim.settle(offer("brief", 1));
-  // The lots that close next are among the oldest.
-  for (let from = 0; from < lots; from += 400) {
-    const some = keys.slice(from, from + 400);
-    await sim.settle(
-      Promise.all(some.map((key, at) => offer(key, 3_600 + 60 * (from + at)))),
-    );
+  for (let from = 0; from < lots; from += 100) {
+    const some = keys.toReversed().slice(from, from + 100);
+    await sim.settle(Promise.all(some.map((key) => offer(key, 3_600))));
     await sim.advanceAsync(1_500);
   }
   await expectList();
 
   await sim.settle(
-    node.actor("lot", `${lots}`).ask({ type: "bid", by: "bob", cents: 700 }),
+    node.actor("lot", keys[0]!).ask({ type: "bid", by: "bob", cents: 700 }),
   );
   await remove(50);
   await expectList();
@@ -108,7 +108,7 @@ Deno.test(`the list of ${lots} lots is right after a bid, deletions and the deat
   const rows = await expectList();
   assert.deepEqual(
     [rows[0]!.title, rows[0]!.cents, rows[100]!.state],
-    [`Lot ${lots}`, 700, "unsold"],
+    [`Lot ${keys[0]}`, 700, "unsold"],
   );
   await sim.settle(node.stop());
 });

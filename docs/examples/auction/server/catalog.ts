@@ -22,20 +22,17 @@ export const index = {
   isClosed: ({ value }: Lot) => value === "sold" || value === "unsold",
 };
 
-/** Its keys are `open` and `closed`. */
+/** Its keys are `open` and `closed`. The store can't sort by a field, such as `endsAtMs`. */
 export const catalog = fromList<Lots>(
   "lot",
   (key) =>
     key === "open"
-      ? { state: "open", order: "oldest", limit: 1000, countMax: 10_000 }
+      ? { state: "open", order: "newest", limit: 100, countMax: 10_000 }
       : { where: { isClosed: true }, order: "changed", limit: 20 },
 );
 
-/** The store can't sort by a field, so this picks the 100 open lots that close next. */
 export function rowsOf({ actors }: LiveList<Lots>) {
-  const rows = actors.map(({ key, state, fields }) => (
+  return actors.map(({ key, state, fields }) => (
     { key, state, ...fields as Fields }
   ));
-  if (rows[0]?.isClosed) return rows;
-  return rows.sort((a, b) => a.endsAtMs - b.endsAtMs).slice(0, 100);
 }
