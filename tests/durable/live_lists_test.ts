@@ -349,6 +349,42 @@ Deno.test("a list shows a write of its own node that takes effect after it has f
   desk.link = link;
 });
 
+Deno.test("a list shows a deletion that a saved key's next host stores under the lease of the list's node", async () => {
+  await using desk = new Desk();
+  const { sim } = desk;
+  const start = async (address: string, store: DurableStore) => {
+    const node = await sim.settle(startNode({
+      name: `web@${address}`,
+      topologies: {},
+      warnings: false,
+      distribution: { cookie: "biscuit", connect: ["web@10.0.0.1"] },
+      durable: { store },
+    }, sim.host(address)));
+    node.host("ticket", ticket, { store: { everyMs: 100 } });
+    await sim.advanceAsync(5_000);
+    return node;
+  };
+  const first = await start("10.0.0.1", desk.store), keys = numbered(0, 8);
+  await desk.set(first, keys, { title: "Moves" });
+  const list = await desk.watch(first);
+  await sim.advanceAsync(5_000);
+  assert.equal(list.text, ["live", ...keys].join(" "));
+  let refused = 0;
+  // The keys move, but their rows stay with the first host.
+  desk.link = (call, method, [batch]) =>
+    method === "append" && (batch as Append[])[0]?.status === "active"
+      ? (refused++, failure())
+      : call();
+  const second = await start("10.0.0.2", desk.linked);
+  assert.ok(refused > 0);
+  await sim.settle(
+    Promise.all(keys.map((key) => first.actor("ticket", key).delete())),
+  );
+  await sim.advanceAsync(1_000);
+  assert.equal(list.text, "live");
+  await sim.settle(Promise.all([first.stop(), second.stop()]));
+});
+
 Deno.test("a node that has the store to itself shows its deletions of finished actors at once", async () => {
   await using desk = new Desk();
   const node = await desk.writer({ deleteDoneAfterMs: 1_000 });
