@@ -284,6 +284,8 @@ Deno.test("the first list of a node misses no change that a poll has skipped", a
   await desk.sim.advanceAsync(1_000);
   const list = await desk.watch(web, { limit: 0, countMax: 9 });
   await desk.set(writer, "ab");
+  await desk.sim.advanceAsync(1_500);
+  assert.equal(list.text, "stale");
   held.resolve();
   await desk.sim.advanceAsync(1_000);
   assert.deepEqual([list.text, list.context.count], ["live", 2]);
