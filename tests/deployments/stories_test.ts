@@ -95,12 +95,17 @@ Deno.test("host refuses a migrate that reads the version, and takes those of the
 
 Deno.test("host refuses a migrate without a version, and a later major version without migrate", async () => {
   await using all = new SavingNodes();
+  const node = await all.withStore();
   for (const own of Object.values(kinds)) {
     const host = (version?: string, migrate?: unknown) =>
-      all.saving(createMachine({ version } as any), { ...own, migrate });
+      node.host("room", createMachine({ version } as any), {
+        ...saved,
+        ...own,
+        migrate,
+      });
     for (const version of [undefined, "1", "2"]) {
-      await assert.rejects(
-        host(version, (stored: any) => stored),
+      assert.throws(
+        () => host(version, (stored: any) => stored),
         /migrate: takes no version/,
       );
     }
@@ -115,7 +120,7 @@ Deno.test("host refuses a migrate without a version, and a later major version w
       "3rc1",
       "4+17",
     ]) {
-      await assert.rejects(host(version), /migrate: is needed for version/);
+      assert.throws(() => host(version), /migrate: is needed for version/);
     }
   }
   const others = [
@@ -131,7 +136,6 @@ Deno.test("host refuses a migrate without a version, and a later major version w
     "12e4abc",
     "9-Jan-2027",
   ];
-  const node: any = await all.saving(createMachine({}));
   for (const [n, version] of others.entries()) {
     node.host(`other${n}`, createMachine({ version }));
   }
