@@ -36,12 +36,17 @@ class Users extends Replicas {
   /** The methods of the store that nodes have called. */
   calls: PropertyKey[] = [];
   failsAppends = false;
+  /** The rows that nodes may still write and load. */
+  appendsLeft = Infinity;
+  loadsLeft = Infinity;
 
   async host(options: object, machine = user): Promise<Node> {
     const node = await this.start(
       intercepted(this.store, (call, method, [batch]: any[]) => {
         this.calls.push(method);
-        const fails = this.failsAppends && method === "append";
+        if (method === "load" && this.loadsLeft-- <= 0) return failure();
+        const fails = method === "append" &&
+          (this.failsAppends || (this.appendsLeft -= batch.length) < 0);
         return fails && batch.length > 0 ? failure() : call();
       }),
     );
@@ -116,12 +121,14 @@ Deno.test("a migrate that splits a state by the context, and keeps its name for 
   assert.equal(await all.count(node, { state: "here" }), 119);
 });
 
-Deno.test("a field that comes back has the values of today", async () => {
+Deno.test("a field that comes back has the values of today, without a comparison of all actors", async () => {
   await using all = new Users();
   await all.stop(await all.filled(120));
   const without = await all.host({});
   await all.set(without, "99", "Bob");
+  await all.sim.advanceAsync(1_000);
   await all.stop(without);
+  all.loadsLeft = 101;
   assert.equal(await all.count(await all.host(asTyped), "Bob"), 1);
 });
 
@@ -190,20 +197,85 @@ Deno.test("a state value is foreign if the machine lacks one of its states, or h
   assert.equal(isForeign("", createMachine({})), false);
 });
 
+Deno.test("a host that starts after half a pass doesn't trust the rows that were rewritten first", async () => {
+  await using all = new Users();
+  await all.stop(await all.filled(1_300));
+  all.appendsLeft = 1_100;
+  const first = await all.host(lowered);
+  await all.sim.advanceAsync(1_000);
+  await all.stop(first);
+  all.failsAppends = true;
+  all.loadsLeft = 1_100;
+  assert.equal(await all.count(await all.host(lowered), "ann"), "busy");
+});
+
+Deno.test("processes that each read only a part of the actors fill a field in together", async () => {
+  await using all = new Users();
+  await all.stop(await all.filled(1_300, {}));
+  for (const expected of ["busy", 1_300]) {
+    all.loadsLeft = 1_200;
+    const node = await all.host(lowered);
+    assert.equal(await all.count(node, "ann"), expected);
+    await all.stop(node);
+  }
+});
+
+Deno.test("what a script without the index writes is filled in while it runs, without a comparison of all actors", async () => {
+  await using all = new Users();
+  const node = await all.filled(450), script = await all.host({});
+  const reader = await all.start();
+  all.calls = [];
+  await all.set(script, "99", "Bob");
+  await all.sim.advanceAsync(1_200);
+  assert.equal(await all.count(reader, "Bob"), 1);
+  await all.set(script, "98", "Bob");
+  await all.stop(script);
+  await all.sim.advanceAsync(600);
+  assert.equal(await all.count(node, "Bob"), 2);
+  assert.ok(!all.calls.includes("writeLedger"));
+});
+
 Deno.test(
   inFullRun(
-    "a search that would convert too many rows is busy until the old host has left",
+    "with more rows than a search converts, both versions count a renamed state, also in a rollback",
   ),
   async () => {
     await using all = new Users();
-    const old = await all.filled(10_500, {});
+    const old = await all.filled(11_500, {});
     const node = await all.host({
       migrate: migrating((stored) => ({ ...stored, value: "there" })),
-    }, userOf("2", "there"));
-    assert.equal(await all.count(node, { state: "there" }), "busy");
-    assert.equal(await all.count(old, { state: "here" }), 10_500);
+    }, userOf("2", "there", { away: {} }));
+    const counts = (node: Node, ...states: string[]) =>
+      Array.fromAsync(
+        states.values().map((state) => all.count(node, { state })),
+      );
+    const page = await all.sim.settle(node.list("user", { state: "away" }));
+    assert.deepEqual(page.actors, []);
+    assert.deepEqual(await counts(node, "away", "here", "there"), [
+      0,
+      0,
+      11_500,
+    ]);
+    assert.deepEqual(await counts(old, "here"), [11_500]);
     await all.stop(old);
     await all.sim.advanceAsync(5_000);
-    assert.equal(await all.count(node, { state: "there" }), 10_500);
+    assert.deepEqual(await all.store.findValues("user"), ["there"]);
+    assert.deepEqual(await counts(await all.host({}), "here"), [11_500]);
+    assert.deepEqual(await counts(node, "there"), [11_500]);
+  },
+);
+
+Deno.test(
+  inFullRun(
+    "a search by a changed field that would convert too many rows is busy until the old host has left",
+  ),
+  async () => {
+    await using all = new Users();
+    const old = await all.filled(11_500), node = await all.host(lowered);
+    assert.equal(await all.count(node, "ann"), "busy");
+    assert.equal(await all.count(node, { state: "here" }), 11_500);
+    await all.stop(old);
+    await all.sim.advanceAsync(5_000);
+    assert.equal(await all.count(node, "ann"), 11_500);
   },
 );

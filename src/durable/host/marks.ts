@@ -3,6 +3,7 @@
  * lease, and a ledger has those with which all rows agree.
  *
  * The ledger is an array: the fields that are filled in, and then the marks. Releases up to 0.14.0 write only the fields.
+ * During a pass, the marks may have a checkpoint, from which another process with the same code continues.
  *
  * @module
  */
@@ -16,8 +17,15 @@ export type Marks = Readonly<Record<string, string>>;
 /** Stands for the state value among the names of fields. No field can have this name. */
 export const STATE = "rookery.state";
 
-/** Equals no mark of a host. */
-const STALE = "?";
+/** In place of a mark in the ledger: rows may have been derived by any code, or a pass is rewriting some that differ. */
+export const UNKNOWN = "?", REWRITING = "!";
+
+/** The name of the checkpoint among the marks. It is the digest of a pass's marks, followed by the last id that agrees. */
+export const CHECKPOINT = "rookery.checkpoint";
+
+export function checkpointOf(marks: Marks, after: string): string {
+  return `${digest(JSON.stringify(marks))} ${after}`;
+}
 
 export function marksOf({ index = {}, migrate, version }: HostedType): Marks {
   const marks = Object.entries(index)
@@ -54,10 +62,8 @@ export async function writeMarks(
   { version, text: before }: Ledger,
   filled: readonly string[],
   marks: Marks,
-  stale: readonly string[] = [],
 ): Promise<boolean> {
-  const others = Object.fromEntries(stale.map((name) => [name, STALE]));
-  const text = JSON.stringify([...filled, { ...marks, ...others }]);
+  const text = JSON.stringify([...filled, marks]);
   return text === before ||
     await store.writeLedger(ledgerOf(type), version, text);
 }
