@@ -1,5 +1,5 @@
 /**
- * Deploys, rolls back and mixes versions of one type, and compares lists with a model. The rules:
+ * Deploys, rolls back, kills and mixes versions of one type, cuts hosts off from the store, and compares lists with a model. The rules:
  *
  * 1. On a host, `list`, `count` and `fromList` give what its `migrate` and `index` make of each actor.
  * 2. With more actors than fit on a page of the indexer, that holds once it has had the time to find a difference.
@@ -24,6 +24,8 @@ const phases: Record<string, readonly string[]> = {
 /** Version 3 stores the name in capitals. */
 const spelt = (version: string, name: string | null) =>
   name && (version === "3" ? name.toUpperCase() : name.toLowerCase());
+
+const LEASE_MS = 5_000;
 
 const names = ["ann", "bob", "zoë", null];
 
@@ -202,8 +204,19 @@ async function trial(seed: number, isSaved: boolean, size: number) {
       await deploy(codes.at(-1)!);
     } else {
       const [{ node }] = hosts.splice(pick([0, 0, 1]), 1) as [any];
-      await all.settle(node.stop());
+      if (pick([true, false, false])) {
+        all.cut.add(node);
+        all.sim.network.host(node.name.split("@")[1]).kill();
+        await all.pass(LEASE_MS * 3);
+      } else await all.settle(node.stop());
       await all.pass(pick([0, 600]));
+    }
+    if (pick([true, false, false, false])) {
+      const { node } = pick(hosts);
+      all.cut.add(node);
+      await all.pass(pick([100, 1_500]));
+      all.cut.delete(node);
+      await all.pass(LEASE_MS);
     }
     if (size > 100) await all.pass(3_000);
     for (const { node, code } of hosts) await check(node, code);
@@ -230,10 +243,7 @@ for (const isSaved of [false, true]) {
     scenario(
       `lists of ${size} ${kind} actors follow the code through deployments`,
       (seed) => trial(seed, isSaved, size),
-      {
-        count: size < 100 ? 24 : 6,
-        known: isSaved && size < 100 ? [4247425438] : [],
-      },
+      { count: size < 100 ? 24 : 6 },
     );
   }
 }

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import type { Node } from "rookery";
 import { fromList } from "rookery/durable";
-import { assign, createMachine } from "xstate";
+import { assign, createMachine, fromCallback } from "xstate";
 import { isForeign } from "../../src/durable/host/state_paths.ts";
 import { migrating } from "../support/migrations.ts";
 import { inFullRun } from "../support/sim_scenario.ts";
@@ -180,6 +180,43 @@ Deno.test("the live list of an old host follows its own function, once a new hos
   await all.sim.advanceAsync(2_000);
   assert.deepEqual(keys, ["1"]);
 });
+
+for (const [kind, store] of [["durable"], ["saved", { everyMs: 10 }]]) {
+  for (const how of ["is read", "has work", "has work in a hot reload"]) {
+    Deno.test(`a ${kind} actor that ${how}, but takes no step, is found by a renamed state or a changed field`, async () => {
+      const machineOf = (version: string, name: string): any =>
+        createMachine({
+          ...userOf(version, name).config,
+          invoke: how === "is read"
+            ? []
+            : { id: "work", src: fromCallback(() => {}) },
+        });
+      const migrate = migrating((stored) => ({ ...stored, value: "there" }));
+      const changes = [
+        [{}, { migrate }, machineOf("2", "there"), { state: "there" }],
+        [asTyped, lowered, machineOf("1", "here"), "bob"],
+      ] as const;
+      for (const [before, after, machine, filter] of changes) {
+        await using all = new Users();
+        let node = await all.host({ store, ...before }, machineOf("1", "here"));
+        await all.set(node, "1", "Bob");
+        await all.sim.advanceAsync(1_000);
+        if (how.includes("hot")) {
+          node.host("user", machine, { store, ...after, replace: true } as any);
+        } else {
+          const old = node;
+          node = await all.host({ store, ...after }, machine);
+          await all.sim.advanceAsync(1_000);
+          all.kill(old);
+        }
+        node.actor("user", "1").subscribe(() => {});
+        await all.sim.advanceAsync(20_000);
+        assert.equal(await all.count(node, filter), 1);
+        assert.equal(await all.count(await all.start(), filter), 1);
+      }
+    });
+  }
+}
 
 Deno.test("a state value is foreign if the machine lacks one of its states, or has states within one", () => {
   const machine = orderOf("2", "preparing");

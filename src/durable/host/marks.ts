@@ -27,6 +27,12 @@ export function checkpointOf(marks: Marks, after: string): string {
   return `${digest(JSON.stringify(marks))} ${after}`;
 }
 
+/** The id in the ledger's checkpoint. Undefined unless a pass with these marks has left it. */
+export function afterCheckpoint(known: Marks, own: Marks): string | undefined {
+  const prefix = checkpointOf(own, ""), text = known[CHECKPOINT];
+  return text?.startsWith(prefix) ? text.slice(prefix.length) : undefined;
+}
+
 export function marksOf({ index = {}, migrate, version }: HostedType): Marks {
   const marks = Object.entries(index)
     .map(([field, read]) => [field, digest(`${read}`)]);
