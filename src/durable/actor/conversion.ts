@@ -57,7 +57,7 @@ export function conversionOf(
 ): Conversion | { readonly error: unknown } | undefined {
   let actor: LoadedActor;
   try {
-    actor = restored(id, type, stored, references);
+    actor = type.asyncContext.run(() => restored(id, type, stored, references));
   } catch (error) {
     return { error };
   }

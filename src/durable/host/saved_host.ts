@@ -16,4 +16,6 @@ export interface SavedHost {
   /** Someone else has written the row of a key. */
   check(id: string): void;
   wakeForInbox(id: string): void;
+  /** Whether it is writing or deleting the row of a key. */
+  isBusy(id: string): boolean;
 }
