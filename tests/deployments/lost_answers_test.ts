@@ -108,3 +108,25 @@ Deno.test("a repeated ask without a time limit rarely loads its actor, and holds
   assert.equal(await all.settle(reply), 3);
   assert.ok(all.sim.clock.nowMs() - startMs < 10_000);
 });
+
+Deno.test("a call that is made during such a repetition doesn't wait for the next one", async () => {
+  await using all = new SavingNodes(1);
+  const actor = await beforeTheLoss(all);
+  const caller = new AbortController();
+  const doubtful = assert.rejects(
+    actor.ask({ type: "add" }, { timeoutMs: Infinity, signal: caller.signal }),
+    { name: "AbortError" },
+  );
+  await all.pass(50_000);
+  const { load } = all.store, failure = Promise.withResolvers<Error>();
+  all.store.load = (...given: unknown[]) => {
+    all.store.load = load;
+    actor.ask({ type: "add" }).catch(failure.resolve);
+    return load.apply(all.store, given);
+  };
+  const { code, message } = await all.settle<any>(failure.promise);
+  assert.equal(code, undefined);
+  assert.match(message, misfit);
+  caller.abort();
+  await doubtful;
+});
