@@ -39,6 +39,10 @@ export interface ProblemNotification {
  * Resolves to the current problems of a node, the critical ones first. It waits up to 2 s for the store to count the parked
  * actors, which have failed and wait for `retry()`.
  *
+ * In the node's events, each problem has a `problem_started` and a `problem_ended` with the same `problem.id`, and a
+ * `problem_changed` whenever its `severity` changes. It can be critical from its start. In a flood of problems, only some are
+ * reported. A stopping node sends no `problem_ended`, and ids start over after a restart.
+ *
  * @example
  * ```ts ignore
  * import { problemsOf, startNode } from "rookery";
