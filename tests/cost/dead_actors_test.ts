@@ -8,7 +8,7 @@ import { inspectSystem } from "rookery/inspector";
 import { type AnyRef, startTree, supervisor } from "rookery/otp";
 import { type Simulation, simulation } from "rookery/sim";
 import { liveMb } from "../support/heap.ts";
-import { inFullRun, isFullRun, sampleOf } from "../support/sim_scenario.ts";
+import { inFullRun, isFullRun, someOf } from "../support/sim_scenario.ts";
 
 const megabyte = (): string => Buffer.alloc(1e6, "x").toString();
 
@@ -125,11 +125,7 @@ for (const inspector of [false, true]) {
   });
 
   for (
-    const [kind, options] of sampleOf(
-      "dead actors",
-      Object.entries(hostings),
-      2,
-    )
+    const [kind, options] of someOf("dead actors", Object.entries(hostings))
   ) {
     Deno.test(testOf(kind), async () => {
       await using stack = new AsyncDisposableStack();

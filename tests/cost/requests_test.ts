@@ -143,7 +143,7 @@ const uses: readonly (readonly [what: string, call: Call])[] = [
   ],
 ];
 
-for (const [what, call] of sampleOf("uses of requests", uses, 5)) {
+for (const [what, call] of sampleOf("uses of requests", uses, 3)) {
   Deno.test(`${what} keep no requests in memory`, async () => {
     const sim = simulationWithContexts(),
       durable = { store: new MemoryStore() };

@@ -14,6 +14,7 @@ import {
   saved,
   SavingNodes,
 } from "../keyed/saved/nodes.ts";
+import { sampleOf } from "../support/sim_scenario.ts";
 
 const kinds = {
   durable: { store: undefined },
@@ -23,14 +24,16 @@ const kinds = {
 
 const mixed = /Cannot call room: .* hosts it as durable, and .* option store/;
 
-for (
-  const [from, to] of [
+for (const [from, to] of sampleOf(
+  "changes of kind",
+  [
     ["memory", "durable"],
     ["durable", "memory"],
     ["saved", "durable"],
     ["durable", "saved"],
-  ] as const
-) {
+  ] as const,
+  3,
+)) {
   Deno.test(`while a deployment changes a type from ${from} to ${to}, all its calls are refused`, async () => {
     await using all = new SavingNodes();
     const caller = await all.withStore(),

@@ -9,11 +9,11 @@
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
 import { SeededRandom } from "../../src/sim/mod.ts";
-import { isFullRun, scenario, someOf } from "../support/sim_scenario.ts";
+import { scenario } from "../support/sim_scenario.ts";
 import { delayBy, intercepted } from "../support/store_link.ts";
 import { accounts, Bank, orders } from "./bank.ts";
 
-const SECONDS = isFullRun ? 90 : 40, OTHERS_A_SECOND = 50;
+const SECONDS = 90, OTHERS_A_SECOND = 50;
 
 /** A node stays down for so long that the account gets far more than 256 other ids, in ms. */
 const DOWN_MS = 12_000;
@@ -125,10 +125,11 @@ async function trial(seed: number, account: any): Promise<void> {
   assert.ok(repeats.length > 0, "no kill has made work run again");
 }
 
-for (const [kind, account] of someOf("accounts", Object.entries(accounts))) {
+// In the gate, kept_ids_test.ts checks this rule with one crash.
+for (const [kind, account] of Object.entries(accounts)) {
   scenario(
     `a bank whose account ${kind} keeps its sum`,
     (seed) => trial(seed, account),
-    { count: 4 },
+    { count: 4, isInSoak: true },
   );
 }

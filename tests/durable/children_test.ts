@@ -13,6 +13,7 @@ import {
 import { deletionOf } from "../../src/durable/format/deletion.ts";
 import { parseRecord } from "../../src/durable/format/record.ts";
 import { Fleet, type FleetNode, keysUpTo } from "./fleet.ts";
+import { isFullRun } from "../support/sim_scenario.ts";
 
 /** Adds what it is sent to its input, and has `below` levels of children. */
 const worker = createMachine({
@@ -97,14 +98,18 @@ const boss = createMachine({
   },
 } as never, { actors: { worker: fromDurable<typeof worker>("worker") } });
 
-async function setUp(options = {}) {
+/** A lone replica polls no store, so the minutes until an actor is parked cost little. */
+const replicasForParking = isFullRun ? 2 : 1;
+
+async function setUp(options = {}, replicas = 2) {
   const fleet = new Fleet();
   const host = (replica: FleetNode) => {
     replica.node.host("boss", boss, options);
     replica.node.host("worker", worker, options);
     return replica;
   };
-  const [a, b] = (await fleet.several(2)).map(host) as [FleetNode, FleetNode];
+  const hosts = (await fleet.several(replicas)).map(host);
+  const a = hosts[0]!, b = hosts.at(-1)!;
   const parent = b.node.actor("boss", "1");
   const ask = async (type: string, more = {}) => {
     await fleet.sim.settle(parent.ask({ type, ...more }));
@@ -201,7 +206,10 @@ Deno.test("a child that is deleted, or can't start, reaches onError", async () =
 });
 
 Deno.test("a parked child is deleted at once, although events wait for it", async () => {
-  const { fleet, parent, ask, pass, workers } = await setUp();
+  const { fleet, parent, ask, pass, workers } = await setUp(
+    {},
+    replicasForParking,
+  );
   await ask("start");
   await pass("jam");
   await fleet.pass(600_000);
@@ -219,7 +227,7 @@ Deno.test("a parked child is deleted at once, although events wait for it", asyn
 });
 
 Deno.test("signals that wait don't keep other events from their inboxes", async () => {
-  const { fleet, ask, pass } = await setUp();
+  const { fleet, ask, pass } = await setUp({}, replicasForParking);
   await ask("start");
   await pass("jam");
   await fleet.pass(600_000);
@@ -237,7 +245,10 @@ Deno.test("signals that wait don't keep other events from their inboxes", async 
 });
 
 Deno.test("an output outlasts an onDone that throws, and arrives once after a retry", async () => {
-  const { fleet, parent, ask, pass, logged } = await setUp();
+  const { fleet, parent, ask, pass, logged } = await setUp(
+    {},
+    replicasForParking,
+  );
   await ask("start");
   bug.isThere = true;
   await pass("finish");

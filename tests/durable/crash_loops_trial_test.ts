@@ -5,7 +5,7 @@ import { simulation } from "rookery/sim";
 import { fromCallback, setup } from "xstate";
 import { findHeldBack, retryOf } from "../../src/durable/operate/retry.ts";
 import { type RunningNode, runNode } from "../../src/node.ts";
-import { sceneSeed, someOf } from "../support/sim_scenario.ts";
+import { sampleOf, sceneSeed, someOf } from "../support/sim_scenario.ts";
 import { mortalStore } from "../support/store_link.ts";
 import { counter, keysUpTo } from "./fleet.ts";
 
@@ -102,15 +102,17 @@ class CrashLoop {
   }
 }
 
-for (
-  const [times, everyMs, withinMs] of [
+for (const [times, everyMs, withinMs] of sampleOf(
+  "outside crashes",
+  [
     [30, 12_000, 60_000],
     [14, 120_000, 10_000],
     [15, 120_000, 310_000],
     // One of the last crashes may have led to a pause.
     [30, 120_000, 310_000],
-  ] as const
-) {
+  ] as const,
+  2,
+)) {
   Deno.test(`after ${times} outside crashes, ${everyMs} ms apart, all work runs within ${withinMs} ms`, async () => {
     const loop = await new CrashLoop().begin(30);
     await loop.crash(times, everyMs, withinMs);

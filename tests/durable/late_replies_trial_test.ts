@@ -359,5 +359,5 @@ Deno.test("explore finds no fault that loses a reply with `to`", async () => {
         got,
       )
     );
-  }, { runs: isFullRun ? 100 : 25 });
+  }, { runs: isFullRun ? 100 : 10 });
 });

@@ -4,7 +4,7 @@ import { isFullRun, someOf } from "../support/sim_scenario.ts";
 import { Fleet, keysUpTo } from "./fleet.ts";
 
 /** More than the 1,024 messages that may wait for one actor, and the 1,000 senders that it remembers. */
-const recipients = isFullRun ? 10_000 : 2_500;
+const recipients = isFullRun ? 10_000 : 1_300;
 
 Deno.test(`one step sends to ${recipients} actors, and each of them answers once`, async () => {
   const fleet = new Fleet();
@@ -131,7 +131,8 @@ Deno.test("at twice its rate, a node answers at that rate and refuses the rest a
   const { node } = await fleet.start();
   const failures = new Set();
   let answered = 0;
-  for (let tick = 0; tick < 240; tick++) {
+  const seconds = isFullRun ? 24 : 12;
+  for (let tick = 0; tick < 10 * seconds; tick++) {
     for (const key of keysUpTo(100)) {
       node.actor("counter", `${tick}.${key}`).ask({ type: "add" }).then(
         () => answered++,
@@ -141,5 +142,5 @@ Deno.test("at twice its rate, a node answers at that rate and refuses the rest a
     await fleet.pass(100);
   }
   assert.deepEqual([...failures], ["busy"]);
-  assert.ok(answered >= 0.9 * 24 * 500, `${answered} answered`);
+  assert.ok(answered >= 0.9 * seconds * 500, `${answered} answered`);
 });

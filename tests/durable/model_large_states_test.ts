@@ -13,7 +13,7 @@ import { Replica } from "../../src/durable/replica.ts";
 import { MemoryStore } from "../../src/durable/store/memory/memory_store.ts";
 import type { Commit, Receipt } from "../../src/ports/coordination.ts";
 import type { Append } from "../../src/ports/store.ts";
-import { scenario } from "../support/sim_scenario.ts";
+import { isFullRun, sampleOf, scenario } from "../support/sim_scenario.ts";
 import { childViolationsOf } from "./children_model.ts";
 import { violationsOf } from "./model.ts";
 import { applicationViolationsOf } from "./model_application.ts";
@@ -110,15 +110,17 @@ async function check(
   }
 }
 
-for (
-  const [name, model, count] of [
-    ["messages", violationsOf, 40],
+for (const [name, model, count] of sampleOf(
+  "models with large states",
+  [
+    ["messages", violationsOf, isFullRun ? 40 : 32],
     ["rewinds", rewindViolationsOf, 16],
     ["relatives", relativeViolationsOf, 8],
     ["an application", applicationViolationsOf, 4],
     ["children", childViolationsOf, 8],
-  ] as const
-) {
+  ] as const,
+  2,
+)) {
   scenario(
     `the model of ${name} holds with large states, and no kept receipt differs from the store's`,
     (seed) => check(model, seed),

@@ -12,7 +12,7 @@ import { createMachine, fromPromise } from "xstate";
 import { MISSED_MS } from "../../src/durable/format/codes.ts";
 import type { Append } from "../../src/ports/store.ts";
 import { SeededRandom } from "../../src/sim/random.ts";
-import { scenario } from "../support/sim_scenario.ts";
+import { isFullRun, scenario } from "../support/sim_scenario.ts";
 import { intercepted } from "../support/store_link.ts";
 import { Replicas } from "./replicas.ts";
 
@@ -136,4 +136,4 @@ scenario("a rate holds while actors miss their timers", async (seed) => {
       `the work of job ${key} started ${length} times`,
     );
   }
-}, { count: 64 });
+}, { count: isFullRun ? 64 : 32 });

@@ -7,7 +7,7 @@
 import assert from "node:assert/strict";
 import { SeededRandom } from "rookery/sim";
 import { findRefused, readRefused } from "../../src/durable/operate/refused.ts";
-import { scenario } from "../support/sim_scenario.ts";
+import { isFullRun, scenario } from "../support/sim_scenario.ts";
 import { intercepted } from "../support/store_link.ts";
 import { hostInvoices } from "./refused_shop.ts";
 import { Replicas } from "./replicas.ts";
@@ -83,7 +83,7 @@ scenario("each stored event takes effect or is kept", async (seed) => {
       }
     }
   }
-}, { count: 40 });
+}, { count: isFullRun ? 40 : 32 });
 
 function sorted(numbers: number[]) {
   return numbers.toSorted((a, b) => a - b);

@@ -15,6 +15,7 @@ import {
 } from "xstate";
 import { retryOf } from "../../src/durable/operate/retry.ts";
 import { Replicas } from "./replicas.ts";
+import { someOf } from "../support/sim_scenario.ts";
 
 const ways = ["retry()", "the command", "the command during downtime"] as const;
 
@@ -59,7 +60,7 @@ async function afterRetry(
   return seen.join();
 }
 
-for (const way of ways) {
+for (const way of someOf("ways to retry", ways)) {
   Deno.test(`after ${way}, promises and steps wait for one page of events`, async () => {
     const notes = (count: number): string[] => Array(count).fill("note");
     for (

@@ -7,7 +7,7 @@
 import assert from "node:assert/strict";
 import type { Node } from "rookery";
 import type { WorkPolicy } from "rookery/durable";
-import { scenario } from "../support/sim_scenario.ts";
+import { isFullRun, scenario } from "../support/sim_scenario.ts";
 import { intercepted } from "../support/store_link.ts";
 import { dice } from "./steps_model/programs.ts";
 import { Shop } from "./steps_shop.ts";
@@ -121,7 +121,7 @@ scenario(
     assert.equal(await shop.store.countWaiting("ship/ship"), 0);
     assert.deepEqual(shop.reported("store_warning"), []);
   },
-  { count: 128 },
+  { count: isFullRun ? 128 : 32 },
 );
 
 const retried = {

@@ -4,6 +4,7 @@ import { startNode } from "rookery";
 import { MemoryStore } from "rookery/durable";
 import { simulation } from "rookery/sim";
 import { createMachine } from "xstate";
+import { someOf } from "../support/sim_scenario.ts";
 
 function cluster() {
   const sim = simulation({ seed: 1 }), shared = new MemoryStore();
@@ -42,7 +43,7 @@ function cluster() {
   return { sim, shared, start };
 }
 
-for (const behindMs of [3_600_000, 30_000]) {
+for (const behindMs of someOf("writers that are behind", [3_600_000, 30_000])) {
   Deno.test(`timers and calls go on beside the events of a writer that is ${behindMs} ms behind`, async () => {
     const { sim, start } = cluster(),
       web = await start(),

@@ -7,7 +7,7 @@
  */
 import assert from "node:assert/strict";
 import { fromSteps } from "rookery/durable";
-import { scenario } from "../support/sim_scenario.ts";
+import { isFullRun, scenario } from "../support/sim_scenario.ts";
 import { Cluster } from "./steps_model/cluster.ts";
 import { type Plan, planOf } from "./steps_model/programs.ts";
 import { Trial } from "./steps_model/trial.ts";
@@ -31,7 +31,7 @@ scenario("requeued functions keep the rules of steps", async (seed) => {
   const plan = planOf(seed);
   const policy = { attempts: 3, ...plan.policy, concurrency: 1, requeue: true };
   await check(seed, { ...plan, policy });
-}, { count: 80, known: [2566760509] });
+}, { count: isFullRun ? 80 : 64, known: [2566760509] });
 
 scenario(
   "a later run that returns without any step keeps the rules of steps",
@@ -43,7 +43,7 @@ scenario(
     ];
     await check(seed, { ...plan, faults, awaitsAll: true, quitsAt });
   },
-  { count: 96, known: [2360227208] },
+  { count: isFullRun ? 96 : 64, known: [2360227208] },
 );
 
 scenario(

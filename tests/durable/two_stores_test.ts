@@ -3,6 +3,7 @@ import { problemsOf } from "rookery";
 import { MemoryStore } from "rookery/durable";
 import { saved } from "../keyed/saved/nodes.ts";
 import { counter, Fleet, type FleetNode, keysUpTo } from "./fleet.ts";
+import { someOf } from "../support/sim_scenario.ts";
 
 function addToAll(fleet: Fleet, { node }: FleetNode, type = "counter") {
   const asks = keysUpTo(20).map((key) =>
@@ -50,7 +51,10 @@ Deno.test("different types may have different stores, and a node that has lost i
   }
 });
 
-for (const [kind, options] of Object.entries({ durable: {}, saved })) {
+for (const [kind, options] of someOf(
+  "stranded kinds",
+  Object.entries({ durable: {}, saved }),
+)) {
   for (const isLate of [false, true]) {
     Deno.test(`events for a ${kind} type are reported as stranded if its host on another store connects ${isLate ? "later" : "first"}`, async () => {
       const fleet = new Fleet(true);

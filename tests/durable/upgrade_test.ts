@@ -13,6 +13,7 @@ import { needs, whereIs } from "../support/needs.ts";
 import { patienceMs } from "../support/netns_process.ts";
 import { PostgresServer, sql } from "../support/postgres.ts";
 import { appendOf } from "./append_of.ts";
+import { sampleOf } from "../support/sim_scenario.ts";
 
 const ignore = needs("postgres");
 const stored = new URL("../compat/stored/", import.meta.url);
@@ -34,14 +35,12 @@ Deno.test.afterAll(async () => {
   await Deno.remove(folder, { recursive: true });
 });
 
-for (
-  const name of [
-    "64a7c458.sqlite",
-    "e0fb5d7a.sqlite",
-    "f6ccb7d9.pgdump",
-    "e0fb5d7a.pgdump",
-  ]
-) {
+for (const name of sampleOf("tables before their migration", [
+  "64a7c458.sqlite",
+  "e0fb5d7a.sqlite",
+  "f6ccb7d9.pgdump",
+  "e0fb5d7a.pgdump",
+], 2)) {
   const [release, kind] = name.split(".");
   Deno.test(
     `of all commands, only check uses the tables of ${name} before their migration`,

@@ -6,6 +6,7 @@ import { intercepted } from "../support/store_link.ts";
 import { keysUpTo } from "./fleet.ts";
 import { Replicas } from "./replicas.ts";
 import { minimalStore } from "./world.ts";
+import { someOf } from "../support/sim_scenario.ts";
 
 interface Job {
   readonly key: string;
@@ -193,7 +194,7 @@ Deno.test("a timeout aborts each attempt, ignores its late result, and doesn't c
   );
 });
 
-for (const listens of [false, true]) {
+for (const listens of someOf("limits of three replicas", [false, true])) {
   Deno.test(`limits hold for three replicas together (actors are held: ${listens})`, async () => {
     await using all = new Jobs();
     const policy = { concurrency: 4, rate: { count: 6, perMs: 1_000 } };

@@ -4,17 +4,17 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { inFullRun, isFullRun } from "../support/sim_scenario.ts";
+import { inFullRun, isFullRun, sampleOf } from "../support/sim_scenario.ts";
 import { bugs, faultsByBug } from "./classic_bugs.ts";
 import { failureOf, outputOf } from "./shop.ts";
 
-const inGate = [
+const inGate = sampleOf("classic bugs", [
   "random_key",
   "ask_without_id",
   "refund_twice",
   "webhook_order",
   "future_token",
-];
+], 2);
 
 for (const [name, program] of Object.entries(bugs)) {
   const title = `explore finds ${name}, and passes its corrected twin`;

@@ -13,6 +13,7 @@ import {
   shop,
   testOf,
 } from "./shop.ts";
+import { sampleOf } from "../support/sim_scenario.ts";
 
 const passes = () => {};
 const boom = () => assert.fail("BOOM");
@@ -202,7 +203,11 @@ const handledWork = (fail: () => never) =>
 const send = (actor: any) => void actor.send(go);
 const harmless = "drop this 1ms after request 1 #1";
 
-for (const [kind, options] of Object.entries(kinds)) {
+for (const [kind, options] of sampleOf(
+  "kinds with errors",
+  Object.entries(kinds),
+  2,
+)) {
   Deno.test(`an error in a ${kind} actor fails only the run without faults`, async () => {
     for (const [place, config] of Object.entries(places(crash))) {
       const test = actorTest(options, config, send);

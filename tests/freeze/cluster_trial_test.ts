@@ -16,7 +16,7 @@ import { SeededRandom, simulation } from "rookery/sim";
 import { Peer } from "../../src/protocol/messaging/peer.ts";
 import { encodeValue } from "../../src/wire/values/encode.ts";
 import { Dice } from "../keyed/moves_trial/dice.ts";
-import { isFullRun, sampleOf, scenario } from "../support/sim_scenario.ts";
+import { isFullRun, scenario, someOf } from "../support/sim_scenario.ts";
 import { assertRefusesChanges, Edits, type Mix, mixes } from "./edits.ts";
 import { editTypes, randomMachine } from "./random_machine.ts";
 import { replaced } from "./replaced.ts";
@@ -32,11 +32,7 @@ const optionsByKind = {
 type Kind = keyof typeof optionsByKind;
 
 for (
-  const kind of sampleOf(
-    "frozen twins",
-    Object.keys(optionsByKind) as Kind[],
-    2,
-  )
+  const kind of someOf("frozen twins", Object.keys(optionsByKind) as Kind[])
 ) {
   scenario(`a frozen ${kind} actor behaves like its twin`, async (seed) => {
     const plain = await new Story(seed, kind, false).play();

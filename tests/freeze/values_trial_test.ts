@@ -16,7 +16,7 @@ import {
   trackedCopy,
 } from "../../src/wire/values/tracked_copy.ts";
 import { Dice } from "../keyed/moves_trial/dice.ts";
-import { isFullRun, scenario } from "../support/sim_scenario.ts";
+import { isFullRun, scenario, someOf } from "../support/sim_scenario.ts";
 import {
   assertRefusesChanges,
   changeUnfrozen,
@@ -30,7 +30,7 @@ const references: References = {
   read: () => undefined,
 };
 
-for (const mix of mixes) {
+for (const mix of someOf("frozen mixes", mixes)) {
   scenario(`a frozen context reads like its twin: ${mix}`, (seed) => {
     const twin = readings(seed, mix, false);
     for (const [what, text] of readings(seed, mix, true)) {

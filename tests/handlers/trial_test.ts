@@ -9,7 +9,7 @@ import type { HandlerArguments } from "rookery";
 import { fromHandlers } from "rookery";
 import { SeededRandom } from "rookery/sim";
 import { Cluster, type Kind, kinds } from "../postpone/cluster.ts";
-import { sampleOf, scenario } from "../support/sim_scenario.ts";
+import { scenario, someOf } from "../support/sim_scenario.ts";
 import { keptIn, shown } from "./cases.ts";
 
 /** What the handler of one event is to do. */
@@ -31,7 +31,7 @@ interface Context {
 
 const EVENTS = 24;
 
-for (const kind of sampleOf("handlers' trial", kinds, 2)) {
+for (const kind of someOf("handlers' trial", kinds)) {
   scenario(
     `handlers fare as in the model (${kind})`,
     (seed) => play(seed, kind),

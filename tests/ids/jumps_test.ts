@@ -9,7 +9,7 @@ import { assign, createMachine } from "xstate";
 import { findRefused } from "../../src/durable/operate/refused.ts";
 import { alone } from "../handlers/cases.ts";
 import { Cluster, type Kind } from "../postpone/cluster.ts";
-import { isFullRun } from "../support/sim_scenario.ts";
+import { isFullRun, someOf } from "../support/sim_scenario.ts";
 import { asker, crowd, till } from "./cases.ts";
 
 const DAY_MS = 86_400_000;
@@ -27,7 +27,10 @@ function setDate(cluster: Cluster, host: number, days: number) {
 }
 
 for (const kind of ["named", "saved", "durable"] as const) {
-  for (const [before, after] of [[0, 30], [-30, 0], [30, 0]] as const) {
+  for (const [before, after] of someOf(
+    `jumps of a lone ${kind} host`,
+    [[0, 30], [-30, 0], [30, 0]] as const,
+  )) {
     Deno.test(`a lone host whose date jumps from day ${before} to ${after} keeps ids for their time (${kind})`, async () => {
       await using cluster = clusterOf(kind);
       setDate(cluster, 1, before);
@@ -63,7 +66,10 @@ Deno.test("a saved actor that is loaded after a jump of the date has its ids", a
   assert.equal((await ask("tip", "first")).context.cents, 5);
 });
 
-for (const why of ["ahead", "behind", "often suspended"] as const) {
+for (const why of someOf(
+  "hosts that load for each call",
+  ["ahead", "behind", "often suspended"] as const,
+)) {
   Deno.test(`the ids of a saved actor that is loaded for each call expire on a host that is ${why}`, async () => {
     await using cluster = clusterOf("saved", why !== "often suspended");
     setDate(cluster, 1, why === "behind" ? -1 : 1);
@@ -138,7 +144,7 @@ for (const kind of ["saved", "durable"] as const) {
 }
 
 for (const kind of ["keyed", "saved"] as const) {
-  for (let seed = 1; seed <= (isFullRun ? 20 : 2); seed++) {
+  for (let seed = 1; seed <= (isFullRun ? 20 : 1); seed++) {
     Deno.test(`ids outlast jumps and hosts with random dates, and then expire (${kind}, seed ${seed})`, async () => {
       await using cluster = clusterOf(kind, true);
       const random = new SeededRandom(seed).fork(kind);

@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import { SeededRandom } from "rookery/sim";
 import { Cluster, kinds, storedKinds } from "../postpone/cluster.ts";
-import { isFullRun } from "../support/sim_scenario.ts";
+import { isFullRun, sampleOf } from "../support/sim_scenario.ts";
 import { asker, crowd, till } from "./cases.ts";
 
 async function trial(cluster: Cluster, random: SeededRandom): Promise<void> {
@@ -43,7 +43,7 @@ async function trial(cluster: Cluster, random: SeededRandom): Promise<void> {
   }
 }
 
-for (const kind of kinds) {
+for (const kind of sampleOf("the trial of ids", kinds, 2)) {
   Deno.test(`each id stands for the first event that was decided (${kind})`, async () => {
     for (let seed = 1; seed <= (isFullRun ? 10 : 1); seed++) {
       await using cluster = new Cluster(kind, { seed });

@@ -21,6 +21,7 @@ import {
 } from "xstate";
 import { connecting } from "../support/sim_distribution.ts";
 import { add, handOver, keysUpTo, Nodes, room } from "./rooms.ts";
+import { isFullRun } from "../support/sim_scenario.ts";
 
 const contextOf = async (all: Nodes, node: any, key = "1") =>
   (await all.settle<any>(node.actor("room", key).snapshot())).context;
@@ -393,7 +394,8 @@ Deno.test("what a join costs each pair of hosts doesn't grow with their number",
     );
     return texts.length / (count * (count - 1));
   };
-  const few = await charsOfPair(4), many = await charsOfPair(16);
+  const few = await charsOfPair(4),
+    many = await charsOfPair(isFullRun ? 16 : 10);
   assert.ok(many < 1.2 * few, `${few} and ${many} characters`);
 });
 

@@ -32,7 +32,7 @@ for (const isSaved of [false, true]) {
   };
   check(
     "a random machine that moves does what plain XState does",
-    isFullRun ? 120 : 64,
+    isFullRun ? 120 : 32,
     (seed) => compare(seed, isSaved),
   );
   check(

@@ -9,7 +9,7 @@ import assert from "node:assert/strict";
 import { createActor, createMachine, fromCallback, raise } from "xstate";
 import { planSteps } from "../../src/xstate/plans/mod.ts";
 import { Step } from "../../src/xstate/plans/step.ts";
-import { scenario } from "../support/sim_scenario.ts";
+import { isFullRun, scenario } from "../support/sim_scenario.ts";
 import {
   eventTypes,
   type Log,
@@ -17,7 +17,7 @@ import {
   wildMachine,
 } from "./wild_machines.ts";
 
-const MACHINES = 60;
+const MACHINES = isFullRun ? 60 : 30;
 
 scenario("planned steps equal those of XState", (first) => {
   const { take } = Step.prototype;

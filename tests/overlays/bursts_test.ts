@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import { defineOverlay, startNode } from "../../mod.ts";
 import { simulation } from "../../src/sim/mod.ts";
-import { scenario } from "../support/sim_scenario.ts";
+import { isFullRun, scenario } from "../support/sim_scenario.ts";
 import { multicast, Worlds } from "./worlds.ts";
 
 const office = defineOverlay("office");
@@ -111,7 +111,7 @@ scenario("bursts and their replies arrive whole and in order", async (seed) => {
     sim.network.setConditions(link);
     while (count-- > 0) one.publish({ type: "ask", n: asked++ });
   };
-  for (let round = 0; round < 3; round++) {
+  for (let round = 0; round < (isFullRun ? 3 : 1); round++) {
     // If this packet is lost, it holds back the whole burst.
     ask(1, below(2));
     await sim.advanceAsync(1);

@@ -15,7 +15,7 @@ import {
 } from "../../mod.ts";
 import { MemoryStore } from "../../src/durable/mod.ts";
 import { simulation } from "../../src/sim/mod.ts";
-import { isFullRun, scenario } from "../support/sim_scenario.ts";
+import { isFullRun, scenario, someOf } from "../support/sim_scenario.ts";
 
 class Gadget {}
 registerClass("from_group_test.Gadget", Gadget, {
@@ -121,7 +121,9 @@ async function cluster(kind: Kind, seed = 1) {
 
 const memberCount = isFullRun ? 500 : 150;
 
-for (const kind of Object.keys(options) as Kind[]) {
+for (
+  const kind of someOf("kinds of watchers", Object.keys(options) as Kind[])
+) {
   Deno.test(`${kind}: a watcher follows ${memberCount} members through the kill of their node`, async () => {
     const { sim, field, start, read, add, failures } = await cluster(kind);
     const names = Array.from({ length: memberCount }, (_, n) => `device${n}`);

@@ -4,10 +4,10 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { scenario } from "../support/sim_scenario.ts";
+import { scenario, someOf } from "../support/sim_scenario.ts";
 import { count, filtered, picture, Town, town } from "./town.ts";
 
-for (const kind of ["node", "client"] as const) {
+for (const kind of someOf("slow answers", ["node", "client"] as const)) {
   const subscriberIn = async (lan: Town, busy: { eachMs: number }) => {
     if (kind === "client") await lan.node(lan.host(2));
     return count(await lan[kind](lan.slowed(lan.host(2), busy)), "picture");

@@ -6,10 +6,14 @@
 import assert from "node:assert/strict";
 import { count, filtered, Town, town } from "./town.ts";
 import { Run } from "./trial/run.ts";
+import { someOf } from "../support/sim_scenario.ts";
 
 const sale = { type: "sale" } as const;
 
-for (const [seed, downMs] of [[1, 300], [3, 9_000]] as const) {
+for (const [seed, downMs] of someOf(
+  "times of being down",
+  [[1, 300], [3, 9_000]] as const,
+)) {
   Deno.test(`a node that was down for ${downMs} ms refuses neither its own events nor its client's backlog`, async () => {
     const it = new Town(seed), settings = { seeds: ["10.0.0.1", "10.0.0.2"] };
     const listeners = [];

@@ -15,6 +15,7 @@ import type {
 } from "../../src/ports/world.ts";
 import { type Simulation, simulation } from "../../src/sim/mod.ts";
 import { gathered, key, multicast, textField, values } from "./worlds.ts";
+import { someOf } from "../support/sim_scenario.ts";
 
 type Path = (udp: UdpNetwork) => UdpNetwork["open"];
 
@@ -91,12 +92,13 @@ function nat(outerPort: (to: Endpoint) => number, forwards = false): Path {
   };
 }
 
-for (
-  const [kind, count, cipher] of [
+for (const [kind, count, cipher] of someOf(
+  "tunnels",
+  [
     ["unicast", 16, "aes-256-gcm"],
     ["multicast", 34, "aes-256-cbc"],
-  ] as const
-) {
+  ] as const,
+)) {
   Deno.test(`all datagrams of ${count} ${kind} nodes with long names fit into a tunnel`, async () => {
     const sim = simulation({ seed: 1 });
     let largest = 0;

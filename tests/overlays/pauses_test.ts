@@ -5,8 +5,9 @@
  */
 import assert from "node:assert/strict";
 import { count, filtered, picture, Town, town } from "./town.ts";
+import { someOf } from "../support/sim_scenario.ts";
 
-for (const kind of ["node", "client"] as const) {
+for (const kind of someOf("pauses", ["node", "client"] as const)) {
   Deno.test(`one pause of a ${kind} doesn't congest a narrow link`, async () => {
     const lan = new Town(), busy = { eachMs: 0, untilMs: 0 };
     const bus = town.via(await lan.node(lan.narrowed(lan.host(1), 300, 1)));

@@ -85,7 +85,7 @@ Deno.test("an actor whose store is its bottleneck goes on answering", async () =
   assert(length >= 0.8 * 8 * 256, `${length} answers`);
 });
 
-for (const type of ["cpu", "work"]) {
+for (const type of someOf("floods", ["cpu", "work"])) {
   Deno.test(`sends, repeats and patient callers pass a flood of ${type}`, async () => {
     const cluster = new DurableCluster(), { hot } = await cluster.startShop(50);
     const first = () => hot.ask({ type, n: -1 }, { ...brief, id: "first" });
@@ -318,7 +318,7 @@ const obstacles = {
   },
 };
 
-for (const [name, obstruct] of Object.entries(obstacles)) {
+for (const [name, obstruct] of someOf("obstacles", Object.entries(obstacles))) {
   Deno.test(`a listener gets onMissed if it registers late, since ${name}`, async () => {
     const cluster = new DurableCluster();
     const { node, compute } = await cluster.startHost();

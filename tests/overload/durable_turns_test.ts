@@ -198,7 +198,7 @@ const shares = [
   ["all but the first 100 are", (n: number) => n >= 100, 35],
 ] as const;
 
-for (const [name, isBlocked, commitsMax] of shares) {
+for (const [name, isBlocked, commitsMax] of someOf("shared commits", shares)) {
   Deno.test(`asks share commits although ${name} refused`, async () => {
     const cluster = new DurableCluster({ commitMs: 5 });
     const { node } = await cluster.startHost();

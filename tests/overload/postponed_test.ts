@@ -439,7 +439,7 @@ Deno.test("timers run while a local caller retries at once after busy", async ()
   assert(attempts > 3 && attempts < 500, `${attempts} attempts`);
 });
 
-for (const slowMs of [0, 1_500]) {
+for (const slowMs of someOf("first turns", [0, 1_500])) {
   Deno.test(`a saved actor never processes a refused ask after a crash, with ${slowMs} ms before its first turn`, async () => {
     const cluster = await startCluster(), { sim, effects } = cluster;
     const logic = cluster.shop((n) => n === 0 ? 100 + slowMs : 100);
@@ -473,7 +473,10 @@ for (const slowMs of [0, 1_500]) {
   });
 }
 
-for (const end of ["an orderly stop", "a crash after their timeout"]) {
+for (const end of someOf("ends of a moved line", [
+  "an orderly stop",
+  "a crash after their timeout",
+])) {
   Deno.test(`a saved actor keeps the asks with ids of a line that has moved, through ${end}`, async () => {
     const cluster = await startCluster(), { sim } = cluster;
     const note = assign(({ context, event }: any) => ({

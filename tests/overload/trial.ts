@@ -7,7 +7,12 @@
 import assert from "node:assert/strict";
 import { fromHandlers, postpone, reply } from "rookery";
 import { assign, createMachine } from "xstate";
-import { isFullRun, scenario, someOf } from "../support/sim_scenario.ts";
+import {
+  isFullRun,
+  sampleOf,
+  scenario,
+  someOf,
+} from "../support/sim_scenario.ts";
 import { addressOf, type Cluster, outcomeOf, startCluster } from "./cluster.ts";
 import { pagesOf, type PagesOptions } from "./pages.ts";
 
@@ -73,14 +78,14 @@ function stepsOf({ load, stepMs = stepsMs[load], slowShare }: Rush) {
   return { stepMs, quickMs, slowMs };
 }
 
-/** Registers a test for one cheap rush of each group, or in a full run for all rushes. */
+/** Registers a test for one cheap rush each of three groups, or in a full run for all rushes. */
 export function testRushes(groups: Record<string, readonly Rush[]>): void {
   const isCheap = (
     { via, factor, hasIds, nodes, keys = 1, kind, load }: Rush,
   ) =>
     !nodes && keys <= 100 && !(kind === "durable" && load === "limited") &&
     (via !== "page" || factor === 2 && !hasIds);
-  for (const [name, all] of Object.entries(groups)) {
+  for (const [name, all] of sampleOf("rushes", Object.entries(groups), 3)) {
     const rushes = isFullRun ? all : all.filter(isCheap);
     for (const rush of someOf(`overload: ${name}`, rushes)) {
       scenario(

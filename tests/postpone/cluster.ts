@@ -14,7 +14,7 @@ import { type DurableStore, MemoryStore } from "rookery/durable";
 import { type Simulation, simulation } from "rookery/sim";
 import { type AnyEventObject, type AnyStateMachine, fromPromise } from "xstate";
 import { mortalStore } from "../support/store_link.ts";
-import { sampleOf } from "../support/sim_scenario.ts";
+import { someOf } from "../support/sim_scenario.ts";
 
 export type Kind = "named" | "keyed" | "saved" | "durable";
 
@@ -280,14 +280,14 @@ export function outcomeOf(call: Promise<unknown>): Promise<unknown> {
   );
 }
 
-/** Declares a test for each of these kinds, of which the gate takes two. Each test gets a cluster without nodes. */
+/** Declares a test for each of these kinds, of which the gate takes one. Each test gets a cluster without nodes. */
 export function testKinds(
   some: readonly Kind[],
   sentence: string,
   test: (cluster: Cluster) => Promise<void>,
   options?: ClusterOptions,
 ): void {
-  for (const kind of sampleOf(sentence, some, 2)) {
+  for (const kind of someOf(sentence, some)) {
     Deno.test(`${sentence} (${kind})`, async () => {
       await using cluster = new Cluster(kind, {
         connectsDirectly: true,

@@ -11,7 +11,7 @@ import { defineOverlay, fromOverlay, postpone } from "rookery";
 import { SeededRandom } from "rookery/sim";
 import { type AnyStateMachine, assign, createMachine } from "xstate";
 import { multicast } from "../overlays/worlds.ts";
-import { scenario } from "../support/sim_scenario.ts";
+import { scenario, someOf } from "../support/sim_scenario.ts";
 import { Cluster, type Kind, kinds, upTo } from "./cluster.ts";
 
 const bus = defineOverlay("bus");
@@ -87,7 +87,7 @@ async function play(seed: number, kind: Kind): Promise<void> {
   }
 }
 
-for (const kind of kinds) {
+for (const kind of someOf("listeners that fall behind", kinds)) {
   scenario(
     `a listener that falls behind gets each event or a later gap (${kind})`,
     (seed) => play(seed, kind),

@@ -1,15 +1,15 @@
 /** A seeded trial of the rule for postponed events, with each kind of actor. A failure of the rounds prints what they did. */
-import { sampleOf, scenario } from "../support/sim_scenario.ts";
+import { isFullRun, scenario, someOf } from "../support/sim_scenario.ts";
 import { kinds } from "./cluster.ts";
 import { playPages } from "./trial/pages.ts";
 import { playRounds } from "./trial/rounds.ts";
 import { playStorm } from "./trial/storm.ts";
 
-for (const kind of sampleOf("postponing kinds", kinds, 2)) {
+for (const kind of someOf("postponing kinds", kinds)) {
   scenario(
     `postponed events fare as in the model (${kind})`,
     (seed) => playRounds(seed, kind),
-    { count: 96 },
+    { count: isFullRun ? 96 : 64 },
   );
 
   scenario(

@@ -20,6 +20,7 @@ import {
   Scene,
   symmetric_key,
 } from "./scene.ts";
+import { someOf } from "../support/sim_scenario.ts";
 
 /** The top frame is the runtime's. */
 function bug(): never {
@@ -67,6 +68,7 @@ const faults: Record<string, readonly [object, string]> = {
 
 for (const kind of kinds) {
   for (const [name, [busy, event]] of Object.entries(faults)) {
+    if (!someOf(name, kinds).includes(kind)) continue;
     Deno.test(`${kind}: an error in ${name} shows its place, actor and event`, async () => {
       const s = new Scene();
       const desk = await s.desk(

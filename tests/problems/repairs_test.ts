@@ -8,6 +8,7 @@ import { type Node, problemsOf, startNode } from "rookery";
 import { fromSteps, MemoryStore } from "rookery/durable";
 import { simulation } from "rookery/sim";
 import { assign, createMachine, fromPromise } from "xstate";
+import { someOf } from "../support/sim_scenario.ts";
 
 function site() {
   const sim = simulation({ seed: 1 }), store = new MemoryStore();
@@ -237,7 +238,7 @@ Deno.test("an actor that has given up has no next attempt, and hasn't recovered"
   assert.doesNotMatch(parked, /next attempt/);
 });
 
-for (const kind of ["durable", "saved"]) {
+for (const kind of someOf("giving up in turn", ["durable", "saved"])) {
   for (const comesBack of [false, true]) {
     Deno.test(`failing work pages although ${kind} actors ${comesBack ? "pause between their rounds" : "give up in turn"}`, async () => {
       const { sim, start, problems } = site();

@@ -11,7 +11,7 @@ import {
   SHARE_MAX,
   WAITING_MAX,
 } from "../../src/protocol/messaging/backlog.ts";
-import { someOf } from "../support/sim_scenario.ts";
+import { sampleOf, someOf } from "../support/sim_scenario.ts";
 
 /** Two nodes. `drops` counts the reports of both, by recipient and reason. */
 async function setUp(distribution: object = {}) {
@@ -284,7 +284,11 @@ const kinds: Record<string, [(node: any) => void, ...string[]]> = {
   durable: [(node) => node.host("c", counter), "c", "1"],
 };
 
-for (const [kind, [host, ...name]] of Object.entries(kinds)) {
+for (const [kind, [host, ...name]] of sampleOf(
+  "early bursts",
+  Object.entries(kinds),
+  2,
+)) {
   for (const when of ["before", "after"]) {
     Deno.test(`a burst ${when} the start of a ${kind} actor gets false, and arrives whole`, async () => {
       await using world = await setUp();
@@ -303,12 +307,13 @@ for (const [kind, [host, ...name]] of Object.entries(kinds)) {
   }
 }
 
-for (
-  const [kind, count, ms] of [
+for (const [kind, count, ms] of someOf(
+  "slow actors",
+  [
     ["in-memory", 13_000, 1_800],
     ["durable", 4_000, 400],
-  ] as const
-) {
+  ] as const,
+)) {
   Deno.test(`events for a slow ${kind} actor don't time out while it takes those before them`, async () => {
     await using world = await setUp();
     const { sim, back, front, drops } = world, [host, ...name] = kinds[kind]!;

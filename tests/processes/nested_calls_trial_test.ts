@@ -14,7 +14,7 @@ import assert from "node:assert/strict";
 import { type Node, type NodeEvent, startNode } from "rookery";
 import { simulation } from "rookery/sim";
 import { type AnyActorLogic, createMachine, fromCallback } from "xstate";
-import { scenario } from "../support/sim_scenario.ts";
+import { isFullRun, scenario } from "../support/sim_scenario.ts";
 
 const names = ["a", "b", "c", "d", "e"], teamNames = ["red", "blue"];
 const strategies = ["one_for_one", "rest_for_one", "one_for_all"] as const;
@@ -316,5 +316,5 @@ scenario("names, groups and the tree agree after random nested calls", play, {
     3077340286,
     279761707,
   ],
-  count: 1_000,
+  count: isFullRun ? 1_000 : 400,
 });

@@ -13,6 +13,7 @@ import { simulation } from "rookery/sim";
 import { assign, createMachine } from "xstate";
 import { abortable } from "../../src/client/platform.ts";
 import { mortalStore } from "../support/store_link.ts";
+import { someOf } from "../support/sim_scenario.ts";
 
 const kinds = {
   "in memory": { store: false },
@@ -118,8 +119,12 @@ async function run(
 }
 
 for (const [kind, options] of Object.entries(kinds)) {
-  for (const batches of [false, true]) {
-    for (const isServerToo of [false, true]) {
+  for (
+    const batches of someOf(`batches of a deadly ${kind} edit`, [false, true])
+  ) {
+    for (
+      const isServerToo of someOf(`deaths of a ${kind} server`, [false, true])
+    ) {
       Deno.test(`an edit outlasts two deaths, and fails at the third: ${kind}, batches ${batches}, the server dies too ${isServerToo}`, async () => {
         // An attempt that the network loses is no death.
         assert.deepEqual(await run(options, batches, isServerToo, 2, 1_000), {

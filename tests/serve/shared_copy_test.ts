@@ -7,7 +7,7 @@ import { MIRROR_MS, Mirrors } from "../../src/protocol/messaging/mirrors.ts";
 import { freeze, jsonOf, jsonText, sealed } from "../../src/serve/json.ts";
 import { changeTo } from "../../src/serve/views.ts";
 import { trackedCopy } from "../../src/wire/values/tracked_copy.ts";
-import { scenario } from "../support/sim_scenario.ts";
+import { scenario, someOf } from "../support/sim_scenario.ts";
 import { documentSite, editInPlace, EDITS, richState } from "./documents.ts";
 import { numbers } from "./room.ts";
 import { randomOf, text } from "./trial/values.ts";
@@ -168,7 +168,7 @@ Deno.test("a view can't change the maps and sets that all viewers share", () => 
 });
 
 for (const kind of ["memory", "saved", "durable", "spawned"] as const) {
-  for (const isFar of [false, true]) {
+  for (const isFar of someOf(`distance of a ${kind} copy`, [false, true])) {
     Deno.test(`joins, asks, reads and updates bring only what has changed (${kind}, far: ${isFar})`, async () => {
       const read: any[] = [];
       await using site = await documentSite({

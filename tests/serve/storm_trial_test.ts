@@ -117,7 +117,7 @@ async function storm(
   for (const node of nodes) await sim.settle(node.stop());
 }
 
-for (const socket of [false, true]) {
+for (const socket of someOf("transports of a storm", [false, true])) {
   for (const hook of someOf(`storm ${socket}`, ["identify", "authorize"])) {
     scenario(
       `clients on ${

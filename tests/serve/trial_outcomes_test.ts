@@ -14,13 +14,13 @@
  */
 import assert from "node:assert/strict";
 import { kinds } from "../postpone/cluster.ts";
-import { inFullRun, isFullRun } from "../support/sim_scenario.ts";
+import { inFullRun, isFullRun, sampleOf } from "../support/sim_scenario.ts";
 import { runTrial } from "./trial_outcomes/run.ts";
 
 const [from, to = from] = Deno.env.get("TRIAL_SEEDS")?.split("-").map(Number) ??
   [1, isFullRun ? 6 : 1];
 
-for (const kind of kinds) {
+for (const kind of sampleOf("kinds of outcomes", kinds, 2)) {
   for (let seed = from!; seed <= to!; seed++) {
     Deno.test(`each event counts once, as its caller was told (${kind}, seed ${seed})`, async () => {
       assert.deepEqual(await runTrial(kind, seed), []);

@@ -92,7 +92,7 @@ Deno.test(`a client lists ${clientCount} clients within 400 ms each, or at once 
       );
     }
     await sim.advanceAsync(withinMs);
-    for (let round = 0; round < 30; round++) {
+    for (let round = 0; round < (isFullRun ? 30 : 15); round++) {
       const sizes: number[] = clients.map((client) => client.members().length);
       assert.deepEqual(new Set(sizes), new Set([clientCount + 1]));
       await sim.advanceAsync(2_000);

@@ -9,14 +9,14 @@
 import assert from "node:assert/strict";
 import { assign, createMachine } from "xstate";
 import { observedCluster, type Server } from "../support/observed_cluster.ts";
-import { scenario } from "../support/sim_scenario.ts";
+import { scenario, someOf } from "../support/sim_scenario.ts";
 
 const users = ["ann", "bob", "cay", "dan", "eve"];
 
 /** The first nodes run the actors. The others only serve them, so that their deaths lose no state. */
 const HOSTS = 2, NODES = 4;
 
-for (const keys of [["a", "b", "c"], [undefined]]) {
+for (const keys of someOf("keys of presence", [["a", "b", "c"], [undefined]])) {
   const isKeyed = keys[0] !== undefined;
   scenario(
     `${

@@ -4,7 +4,7 @@
  * @module
  */
 // Must be the first import.
-import { problems, steps } from "../support/pure_transitions.ts";
+import { checks, problems, steps } from "../support/pure_transitions.ts";
 import assert from "node:assert/strict";
 import { assign, createActor, setup } from "xstate";
 import { runNode } from "../../src/node.ts";
@@ -13,6 +13,9 @@ import { key, multicast, textField, Worlds } from "../overlays/worlds.ts";
 import { settled } from "../support/settled.ts";
 import { cluster } from "../support/sim_cluster.ts";
 import { connecting } from "../support/sim_distribution.ts";
+import { isFullRun } from "../support/sim_scenario.ts";
+
+if (!isFullRun) checks.repeatsMax = 10;
 
 function assertPure(machines: readonly string[]): void {
   assert.deepEqual([...problems], []);

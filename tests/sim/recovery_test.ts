@@ -13,7 +13,7 @@ import { simulation } from "rookery/sim";
 import { actorAt } from "../../src/inspector/node/actor_tree.ts";
 import { runNode } from "../../src/node.ts";
 import { connecting } from "../support/sim_distribution.ts";
-import { inFullRun, scenario } from "../support/sim_scenario.ts";
+import { inFullRun, isFullRun, scenario } from "../support/sim_scenario.ts";
 import { cluster } from "../support/sim_cluster.ts";
 
 const echo = createMachine({
@@ -136,7 +136,7 @@ scenario(
   async (seed) => {
     await using busy = await busyCluster(seed);
     const below = (limit: number) => Math.floor(busy.sim.random.next() * limit);
-    for (let round = 0; round < 3; round++) {
+    for (let round = 0; round < (isFullRun ? 3 : 1); round++) {
       for (let fault = 0; fault < 10; fault++) {
         const index = below(3), paths = busy.paths(index);
         if (below(6) === 0) await busy.cut(index, 1 + below(12));

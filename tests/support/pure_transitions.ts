@@ -21,6 +21,11 @@ export const steps: Map<string, number> = new Map();
 /** What `transition()` did wrong, without repetitions. */
 export const problems: Set<string> = new Set();
 
+/** How often a machine's step is checked for one state and type of event. Most steps are the same heartbeats. */
+export const checks = { repeatsMax: Infinity };
+
+const repeats = new Map<string, number>();
+
 interface Action {
   readonly type: string;
   readonly params?: unknown;
@@ -46,6 +51,9 @@ let isChecking = false;
 machines.transition = function (state, event, scope) {
   const run = (scope: Scope) => original.call(this, state, event, scope);
   if (isChecking || event.type === "xstate.stop") return run(scope);
+  const key = JSON.stringify([this.id, state.value, event.type]);
+  repeats.set(key, (repeats.get(key) ?? 0) + 1);
+  if (repeats.get(key)! > checks.repeatsMax) return run(scope);
   isChecking = true;
   const previews: string[] = [];
   try {

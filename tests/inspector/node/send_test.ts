@@ -6,6 +6,7 @@ import { type AnyStateMachine, forwardTo, sendTo } from "xstate";
 import { readRecording } from "../../../src/inspector/page/timeline/recording_file.ts";
 import { answer, log, machineOf, type Step } from "../../postpone/machines.ts";
 import { Cluster, superuser } from "../recent/cluster.ts";
+import { someOf } from "../../support/sim_scenario.ts";
 
 const till = machineOf({
   initial: "busy",
@@ -22,7 +23,10 @@ const kinds = {
 };
 
 for (const [kind, options] of Object.entries(kinds)) {
-  for (const place of ["this node", "another node"]) {
+  for (const place of someOf(`places of a busy ${kind} key`, [
+    "this node",
+    "another node",
+  ])) {
     Deno.test(`a viewer's event for a busy key waits its turn (${kind}, on ${place})`, async () => {
       await using cluster = new Cluster();
       const { sim } = cluster, durable = { store: new MemoryStore() };

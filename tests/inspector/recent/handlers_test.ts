@@ -3,6 +3,7 @@ import { fromHandlers } from "rookery";
 import { MemoryStore } from "rookery/durable";
 import { ran, root } from "../../cli/client_world.ts";
 import { Cluster, kinds } from "./cluster.ts";
+import { sampleOf } from "../../support/sim_scenario.ts";
 
 const options = {
   keyed: { store: false },
@@ -53,7 +54,7 @@ async function recent(cluster: Cluster, ...args: string[]): Promise<string[]> {
     .map((line) => line.split(/ {2,}/).slice(3, 5).join(": "));
 }
 
-for (const kind of kinds) {
+for (const kind of sampleOf("recent handlers", kinds, 2)) {
   Deno.test(`recent names the running handler and a refusal, and shows a throw as failed (${kind})`, async () => {
     await using cluster = new Cluster();
     const { askEach } = await startSeat(cluster, kind);

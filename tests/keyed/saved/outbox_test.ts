@@ -22,6 +22,7 @@ import {
 import { failure, lostAnswer } from "../../support/store_link.ts";
 import { intercept } from "./faults.ts";
 import { saved, SavingNodes } from "./nodes.ts";
+import { someOf } from "../../support/sim_scenario.ts";
 
 const shop = createMachine({
   on: {
@@ -80,7 +81,10 @@ for (
   });
 }
 
-for (const [kind, options] of Object.entries({ durable, saved })) {
+for (const [kind, options] of someOf(
+  "unsaved confirmations",
+  Object.entries({ durable, saved }),
+)) {
   Deno.test(`an event whose confirmation wasn't saved counts once when its sender continues as ${kind}`, async () => {
     await using all = new SavingNodes();
     const first = await all.saving(shop, {}, { drain_ms: 0 });
@@ -208,12 +212,13 @@ Deno.test("a key that is created again sends the events of the deleted one first
   assert.equal(await itemsOf(all, node), "abc");
 });
 
-for (
-  const [kind, before, after] of [
+for (const [kind, before, after] of someOf(
+  "recipients that change",
+  [
     ["saved", durable, saved],
     ["durable", saved, durable],
-  ] as const
-) {
+  ] as const,
+)) {
   Deno.test(`events follow a recipient whose type becomes ${kind} while they wait`, async () => {
     // Between durable actors, events wait in the inbox.
     for (const sender of before === saved ? [saved, durable] : [saved]) {

@@ -14,8 +14,11 @@ import {
 import { alsoFrozen } from "../../freeze/also_frozen.ts";
 import { add, SavingNodes } from "./nodes.ts";
 import { closing } from "./closing.ts";
+import { someOf } from "../../support/sim_scenario.ts";
 
-for (const absence of ["idle", "restart"]) {
+for (
+  const absence of someOf("absences of parked actors", ["idle", "restart"])
+) {
   alsoFrozen(
     `a retry continues parked saved actors: ${absence}`,
     async (seed) => {

@@ -4,7 +4,7 @@ import { type Kind, trial, worlds } from "./trial.ts";
 import { sampleOf } from "../../support/sim_scenario.ts";
 
 for (
-  const [kind, what] of sampleOf("saved worlds", Object.entries(worlds), 4)
+  const [kind, what] of sampleOf("saved worlds", Object.entries(worlds), 2)
 ) {
   alsoFrozen(`saved actors keep their rules while ${what}`, async (seed) => {
     const { faults, counts } = await trial(kind as Kind, seed);

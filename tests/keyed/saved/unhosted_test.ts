@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { createMachine } from "xstate";
 import { saved, SavingNodes } from "./nodes.ts";
+import { someOf } from "../../support/sim_scenario.ts";
 
 const hourMs = 3_600_000;
 
@@ -19,7 +20,10 @@ const reported = (all: SavingNodes) =>
     /hosts the type "(\w+)"/.exec(message)?.[1]
   );
 
-for (const [kind, options] of Object.entries({ durable: {}, saved })) {
+for (const [kind, options] of someOf(
+  "unhosted kinds",
+  Object.entries({ durable: {}, saved }),
+)) {
   Deno.test(`each ${kind} type without a host is reported once, when it is overdue`, async () => {
     await using all = new SavingNodes();
     all.tellsOfWriters = true;

@@ -86,7 +86,7 @@ async function runJob(
   return { got, silent, warnings: warnings.join("\n") };
 }
 
-for (const way of ways) {
+for (const way of someOf("blocked ways", ways)) {
   Deno.test(`${way}: a subscriber that is busy until the publisher stops gets a gap exactly if it misses events`, async () => {
     assert.deepEqual((await runJob(way, { count: 3 })).got, [1, 2, 3]);
     assert.equal((await runJob(way, { count: 40 })).got.at(-1), "gap");

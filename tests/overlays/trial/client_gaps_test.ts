@@ -14,7 +14,7 @@ import assert from "node:assert/strict";
 import { connectOverlay, defineOverlay, startNode } from "../../../mod.ts";
 import { defaultAddress } from "../../../src/protocol/overlay/by_name.ts";
 import { SeededRandom, simulation } from "../../../src/sim/mod.ts";
-import { scenario } from "../../support/sim_scenario.ts";
+import { isFullRun, scenario } from "../../support/sim_scenario.ts";
 import { symmetric_key } from "../cloud.ts";
 import { group, Run } from "./run.ts";
 
@@ -159,6 +159,6 @@ async function play(seed: number) {
 }
 
 scenario("a client without its node gets each event or a gap", play, {
-  count: 160,
+  count: isFullRun ? 160 : 96,
   known: [184, 369],
 });

@@ -1,9 +1,10 @@
 import { playProgram, programs } from "./rounds.ts";
+import { sampleOf } from "../../support/sim_scenario.ts";
 
 /** A small multicast overlay with a client, in which two nodes share a host. */
 const seed = 75;
 
-for (const name of Object.keys(programs)) {
+for (const name of sampleOf("rounds of programs", Object.keys(programs), 2)) {
   Deno.test(`events arrive once in the round "${name}"`, () =>
     playProgram(seed, name));
 }

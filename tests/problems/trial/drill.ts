@@ -25,10 +25,10 @@ export const seed: number = sceneSeed;
 /** A line of these tests in a stack. In the bundles for Node and Bun, their code can be in any file. */
 const ownPlace = /tests\/problems\/.*\.ts:\d|rookery-bundles-.*\.js:\d/;
 
-/** A scene takes a second, so an ordinary run plays a quarter of them. The gate picks others for each version. */
+/** A scene takes a second, so an ordinary run plays an eighth of them. The gate picks others for each version. */
 export function sometimes(
   name: string,
-  oneIn = 4,
+  oneIn = 8,
 ): ReturnType<typeof inFullRun> {
   return inFullRun(
     name,

@@ -30,7 +30,7 @@ interface Scrape extends Readonly<Record<Alarm, boolean>> {
 }
 
 /** A scene takes over two seconds, so an ordinary run plays few of them. */
-const oneIn = 8;
+const oneIn = 16;
 
 const allAlarms = ["page", "rule"] as const;
 

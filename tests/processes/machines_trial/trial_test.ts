@@ -78,7 +78,7 @@ scenario("a correct machine behaves as under plain XState", async (seed) => {
     assert.deepEqual({ kind, ...actual }, { kind, ...expected });
   }
   assert.doesNotMatch(JSON.stringify(all.events), /crashed|failed/);
-}, { count: 48 });
+}, { count: isFullRun ? 48 : 32 });
 
 scenario("a rejected promise from any function is reported", async (seed) => {
   const correct = programOf(seed), pick = picker(seed);
