@@ -8,7 +8,7 @@ import { type Hosting, waitingOf } from "../durable/operate/waiting.ts";
 import { progressOf } from "../durable/steps/statuses.ts";
 import { loadWhole } from "../durable/store/backlog_reads.ts";
 import { LogAccess } from "../durable/store/log_access.ts";
-import { hasLogs } from "../durable/store/log_store.ts";
+import { hasLogs } from "../durable/store/abilities.ts";
 import type { DurableStore } from "../ports/store.ts";
 import { printable } from "../protocol/general/reason.ts";
 import { timeText } from "./durable/text.ts";

@@ -10,7 +10,7 @@ import {
   STEPS_PREFIX,
 } from "../../src/durable/format/logs.ts";
 import { DataRefused } from "../../src/durable/store/append_rows.ts";
-import type { LogStore } from "../../src/durable/store/log_store.ts";
+import type { LogStore } from "../../src/durable/store/abilities.ts";
 import type { DurableStore } from "../../src/ports/store.ts";
 
 type Store = Required<DurableStore> & LogStore;

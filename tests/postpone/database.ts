@@ -5,7 +5,7 @@
  * @module
  */
 import { type DurableStore, PostgresStore } from "rookery/durable";
-import { ON_SIMULATED_TIME } from "../../src/durable/store/simulated_time.ts";
+import { ON_SIMULATED_TIME } from "../../src/durable/store/abilities.ts";
 import { intercepted } from "../support/store_link.ts";
 import type { RealDatabase } from "./cluster.ts";
 

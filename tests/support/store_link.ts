@@ -10,7 +10,7 @@
 import {
   ON_SIMULATED_TIME,
   runsOnSimulatedTime,
-} from "../../src/durable/store/simulated_time.ts";
+} from "../../src/durable/store/abilities.ts";
 import type { DurableStore } from "../../src/ports/store.ts";
 import type { Clock } from "../../src/ports/world.ts";
 

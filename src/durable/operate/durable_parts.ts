@@ -6,7 +6,7 @@
 import type { Commit, Head } from "../../ports/coordination.ts";
 import type { DurableStore } from "../../ports/store.ts";
 import type { Bookkeeping } from "../format/record.ts";
-import { hasLogs } from "../store/log_store.ts";
+import { hasLogs } from "../store/abilities.ts";
 
 /** Fields of the bookkeeping, and what an error calls them. */
 const durableParts = {

@@ -10,7 +10,7 @@ import {
   type ActorSample,
   hasSurveys,
   type Surveys,
-} from "../store/surveys.ts";
+} from "../store/abilities.ts";
 
 /** Longest scan, in ms. Two must fit into a call between inspectors. */
 const SCAN_MS_MAX = 4_000;

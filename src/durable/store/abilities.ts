@@ -4,6 +4,13 @@
  * @module
  */
 import type { DurableStore } from "../../ports/store.ts";
+import type {
+  ListedLog,
+  LogPage,
+  LogQuery,
+  PipeBatch,
+  PipeResult,
+} from "../format/logs.ts";
 
 /** The key of a property that only Rookery's stores and their subclasses have. Its value is a {@link Make}. */
 export const MAKE: unique symbol = Symbol("make");
@@ -30,6 +37,51 @@ export interface Abilities {
   /** Another `countMatches` may read only `terms`, and a count doesn't show that. */
   readonly countsAnyOf: boolean;
 }
+
+/**
+ * What a store does for logs. It also honours `LoggedCommit.logs`, and empties the logs of an actor that is deleted.
+ *
+ * The three stores of `rookery/durable` have it. `tests/durable/log_conformance.ts` checks them.
+ */
+export interface LogStore {
+  /** Each page shows one moment. Once the pages have `GROUP_CHARS`, the remaining queries get none. */
+  readLogs(queries: readonly LogQuery[]): Promise<readonly LogPage[]>;
+  /** Leaves the `seq` of the actors alone, but lists them as changed in the polls of other processes. */
+  writeLogs(batches: readonly PipeBatch[]): Promise<readonly PipeResult[]>;
+  /** Those with entries, by name and without the results of steps; at most `PAGE_ENTRIES`. */
+  listLogs(id: string): Promise<readonly ListedLog[]>;
+}
+
+export interface ActorSample {
+  readonly id: string;
+  /** Of its row's state, in bytes. */
+  readonly size: number;
+  /** Its steps so far. */
+  readonly steps: number;
+}
+
+export interface SamplePage {
+  /** At least the largest actors of the page, and those that have changed last. */
+  readonly actors: readonly ActorSample[];
+  /** The id after which the next page starts; undefined at the end. */
+  readonly last: string | undefined;
+}
+
+/** What Rookery's own stores can say about many actors at once. */
+export interface Surveys {
+  /** Returns some ids that have no holder and were due by this time, or have events in an inbox. Leaves out the types in `except`. */
+  findOverdue(
+    untilMs: number,
+    except: readonly string[],
+  ): Promise<readonly string[]>;
+  sampleActors(type: string, after: string): Promise<SamplePage>;
+}
+
+/**
+ * The key of a property by which a wrapper around a store in memory declares that its calls wait only for the simulated
+ * clock, and never for real I/O. It is not part of the public API.
+ */
+export const ON_SIMULATED_TIME: unique symbol = Symbol("onSimulatedTime");
 
 /** @param base The prototype of Rookery's class that `store` has or extends. */
 export function makeOf(
@@ -68,4 +120,20 @@ export function refuseUnsealed(
   throw new TypeError(
     "This store overrides load and append, but replies and events are stored apart from states, and would be plain text. Add the methods sealText and unsealText. Texts that are stored already stay plain, so mark what you seal, and let unsealText return other texts unchanged. If the store encrypts nothing, let them return their argument",
   );
+}
+
+export function hasLogs(store: DurableStore): store is DurableStore & LogStore {
+  return Boolean((store as Partial<LogStore>).writeLogs);
+}
+
+export function hasSurveys(
+  store: DurableStore,
+): store is DurableStore & Surveys {
+  return (store as Partial<Surveys>).findOverdue !== undefined;
+}
+
+/** Whether a simulated clock can measure how long its calls take. Among Rookery's stores, only `MemoryStore` has `watchWriters`. */
+export function runsOnSimulatedTime(store: DurableStore): boolean {
+  const marked = store as { [ON_SIMULATED_TIME]?: boolean };
+  return marked[ON_SIMULATED_TIME] === true || Boolean(store.watchWriters);
 }

@@ -20,7 +20,7 @@ import { TryAgain } from "../format/message.ts";
 import { DataRefused } from "./append_rows.ts";
 import { groupReads, LEFT_OUT } from "./grouped_reads.ts";
 import { RunCheck } from "./log_run_check.ts";
-import type { LogStore } from "./log_store.ts";
+import type { LogStore } from "./abilities.ts";
 
 /** Logs that are remembered as unreadable. Beyond them, each is reported again. */
 const UNREADABLE_MAX = 10_000;
