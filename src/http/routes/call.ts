@@ -7,11 +7,23 @@ import { Problem } from "../../protocol/problem_document.ts";
 import * as v from "valibot";
 import { ActorError, type ActorErrorCode } from "../../api/erlang.ts";
 import { largeBodyBytesMax } from "../../protocol/request_body.ts";
-import { type Encodable, format, type Term } from "../../wire/etf/mod.ts";
+import { atomName } from "../../wire/etf/atom.ts";
+import {
+  type Encodable,
+  Float,
+  format,
+  ImproperList,
+  type Term,
+  text,
+  toObject,
+  Tuple,
+} from "../../wire/etf/mod.ts";
 import { answer, type Call, type Route, route } from "../route.ts";
 import { actorProblem } from "../bodies/problem.ts";
 import * as schemas from "../bodies/schemas.ts";
-import { jsonOfTerm } from "../bodies/term_json.ts";
+
+/** Deeper terms are formatted as text, because a reader's stack is limited. */
+const depthMax = 128;
 
 export const callRoute: Route = route({
   method: "POST",
@@ -61,4 +73,26 @@ async function replyOf({ host, params, body }: Call): Promise<Term> {
 function statusOf(code: ActorErrorCode): number {
   if (code === "noproc") return 404;
   return code === "badname" || code === "ambiguous" ? 409 : 503;
+}
+
+/**
+ * Atoms and binaries become strings, tuples become arrays, maps become objects. Terms without such a form, for example pids
+ * and integers beyond 2^53, become text in Erlang's syntax, as `format` prints it.
+ */
+function jsonOfTerm(term: Term, depth = 0): unknown {
+  if (typeof term === "number" || typeof term === "boolean") return term;
+  if (term === null) return null;
+  if (term instanceof Float) return term.value;
+  const plain = atomName(term) ?? text(term);
+  if (plain !== undefined) return plain;
+  if (depth === depthMax || term instanceof ImproperList) return format(term);
+  const deeper = (each: Term) => jsonOfTerm(each, depth + 1);
+  if (term instanceof Tuple) return term.elements.map(deeper);
+  if (Array.isArray(term)) return term.map(deeper);
+  if (!(term instanceof Map)) return format(term);
+  const object = toObject(term);
+  if (!object) return format(term);
+  const entries = Object.entries(object)
+    .map(([key, value]) => [key, deeper(value)]);
+  return Object.fromEntries(entries);
 }
