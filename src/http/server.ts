@@ -40,8 +40,7 @@ import {
   type SocketRefusal,
 } from "../protocol/socket_changes.ts";
 import type { Rest } from "./rest.ts";
-import { EventHistory } from "./streams/events.ts";
-import { Readers } from "./streams/history.ts";
+import { EventHistory, Readers } from "./streams/history.ts";
 
 interface HttpTreeParts {
   readonly node: Node & RestHost;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { historyMax } from "../../src/http/streams/events.ts";
 import {
+  historyMax,
   readersMax,
   readersPerUserMax,
 } from "../../src/http/streams/history.ts";

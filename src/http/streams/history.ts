@@ -7,6 +7,8 @@
  *
  * @module
  */
+import type { EventStream } from "../../api/event_stream.ts";
+import type { NodeEvent } from "../../api/events.ts";
 import {
   aliveText,
   eventStream,
@@ -63,6 +65,11 @@ interface OpenStream {
   /** Ends its wait for the next event. */
   wake?: () => void;
 }
+
+export type EventFilter = (event: NodeEvent) => boolean;
+
+/** Events kept: a few minutes of a busy node. */
+export const historyMax = 4_096;
 
 /** Limits the open streams of a node and shares them among its users. */
 export class Readers {
@@ -218,5 +225,31 @@ export class History<Event extends Kept> {
     // This reader has asked only for new events, and those in this history may be older than its first request.
     if (isStart) return { place: this.#last, text: gap + start };
     return { place: 0, text: epoch === undefined ? "" : gap };
+  }
+}
+
+/** Keeps the latest events from now on, until `end` is called. */
+export class EventHistory extends History<NodeEvent> {
+  readonly #unsubscribe: () => void;
+
+  constructor(events: EventStream<NodeEvent>, parts: HistoryParts) {
+    super(parts, {
+      weightMax: historyMax,
+      weigh: () => 1,
+      toJson: (event) => event,
+    });
+    this.#unsubscribe = events.listen((event) => {
+      this.keep(event);
+      if (event.type !== "overlay_stopped") return;
+      // Its token has ended, and the next overlay of this name may be someone else's.
+      this.dismiss((reader) =>
+        reader.kind === "overlay" && reader.overlay === event.overlay
+      );
+    });
+  }
+
+  override end(): void {
+    this.#unsubscribe();
+    super.end();
   }
 }
