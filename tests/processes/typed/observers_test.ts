@@ -8,7 +8,7 @@ import {
 import { ActorHandle } from "../../../src/processes/typed/actor_handle.ts";
 import { ActorReference } from "../../../src/processes/typed/actor_reference.ts";
 import { Listeners } from "../../../src/processes/typed/listeners.ts";
-import { waitForCount } from "../../../src/processes/typed/wait_for_count.ts";
+import { waitForCount } from "../../../src/processes/typed/waits.ts";
 import type { Target } from "../../../src/protocol/messaging/messaging_host.ts";
 import { loneNode } from "../../protocol/lone_node.ts";
 
