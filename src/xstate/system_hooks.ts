@@ -9,8 +9,7 @@
  */
 import { findState } from "./actor_state.ts";
 import { Attached } from "./attached.ts";
-import type { Inspected, InspectionListener } from "./inspection.ts";
-import type { AnyRef } from "./logic.ts";
+import type { AnyRef, AnyState } from "./logic.ts";
 import {
   hasCrashed,
   noteCleared,
@@ -66,6 +65,30 @@ interface System extends PlainSystem {
   shared?: System;
   getAll?(): Record<string, AnyRef>;
 }
+
+/** Advanced. The fields of XState's inspection event that Rookery uses. */
+export interface Inspected {
+  /** `@xstate.event`, `@xstate.snapshot`, `@xstate.microstep`, `@xstate.action` or `@xstate.actor`. */
+  readonly type: string;
+  /** The actor that receives the event or takes the step. */
+  readonly actorRef: AnyRef;
+  /** The sender of an event, if known. */
+  readonly sourceRef?: AnyRef;
+  readonly event?: { readonly type: string };
+  /** The actor's snapshot after it has handled the event. */
+  readonly snapshot?: AnyState;
+  /** For `@xstate.action`: the action that the actor is running. */
+  readonly action?: { readonly type: string; readonly params?: unknown };
+  /** For `@xstate.microstep`: XState's definitions of the transitions that the actor took. */
+  // deno-lint-ignore no-explicit-any
+  readonly _transitions?: readonly any[];
+}
+
+/**
+ * Advanced. A listener for `onInspection`. It is called synchronously, so an error that it throws reaches the
+ * code that sent the event.
+ */
+export type InspectionListener = (event: Inspected) => void;
 
 /** The state of one system. It is also its scheduler. */
 class Hooks implements Scheduler, Delivery {
