@@ -5,9 +5,11 @@
  */
 import type { Clock } from "./world.ts";
 
+export type Timers = Pick<Clock, "setTimeout" | "clearTimeout">;
+
 /** Settles like `work`, unless that takes longer than `ms`. It then has the result of `late`, which may throw. */
 export async function inTime<Value, Late = undefined>(
-  clock: Pick<Clock, "setTimeout" | "clearTimeout">,
+  clock: Timers,
   ms: number,
   work: Value | PromiseLike<Value>,
   late?: () => Late,
@@ -34,4 +36,15 @@ export function untilAborted<Result>(
       signal.removeEventListener("abort", abort)
     );
   });
+}
+
+/** Waits for `ms`, but rejects as soon as the signal aborts. */
+export async function sleep(
+  clock: Timers,
+  ms: number,
+  signal: AbortSignal,
+): Promise<void> {
+  const { promise, resolve } = Promise.withResolvers<void>();
+  const timer = clock.setTimeout(resolve, ms);
+  await untilAborted(promise, signal).finally(() => clock.clearTimeout(timer));
 }

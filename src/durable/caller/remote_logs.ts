@@ -9,7 +9,7 @@ import { NO_SENDER } from "../format/codes.ts";
 import type { LogPage, LogQuery } from "../format/logs.ts";
 import { type LogMessage, TryAgain } from "../format/message.ts";
 import type { ReaderParts } from "../logs/reader.ts";
-import { sleep, type Timers } from "../logs/waits.ts";
+import { sleep, type Timers } from "../../ports/in_time.ts";
 import { type LogAccess, queryAfter } from "../store/log_access.ts";
 import { ATTEMPT_MS, type Router } from "./router.ts";
 

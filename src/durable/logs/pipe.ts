@@ -11,7 +11,7 @@ import {
 } from "../format/logs.ts";
 import { TryAgain } from "../format/message.ts";
 import type { LogAccess } from "../store/log_access.ts";
-import type { Timers } from "./waits.ts";
+import type { Timers } from "../../ports/in_time.ts";
 import { pause } from "./reader.ts";
 
 /** What a pipe needs of its replica. */

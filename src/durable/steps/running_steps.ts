@@ -5,7 +5,7 @@
  * @module
  */
 import { perProcess } from "../../xstate/per_process.ts";
-import type { Timers } from "../logs/waits.ts";
+import type { Timers } from "../../ports/in_time.ts";
 import type { LogAccess } from "../store/log_access.ts";
 import type { Journal } from "./journal.ts";
 import { noted, type Running, type StepRecord, type Tried } from "./record.ts";

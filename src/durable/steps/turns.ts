@@ -6,7 +6,7 @@
  * @module
  */
 import { afterMicrotasks } from "../../ports/async_context.ts";
-import type { Timers } from "../logs/waits.ts";
+import type { Timers } from "../../ports/in_time.ts";
 import { firstMissing, type Names, type StrayWatch } from "./error_copies.ts";
 import type { Call, Outcome } from "./record.ts";
 

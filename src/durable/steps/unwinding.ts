@@ -4,7 +4,7 @@
  * @module
  */
 import { markHarmless } from "../../ports/rejections.ts";
-import type { Timers } from "../logs/waits.ts";
+import type { Timers } from "../../ports/in_time.ts";
 
 /** How many calls of a stopped function are rejected, plus one for each step that it has called. Further ones stay pending. */
 const LATE_CALLS = 1_000;
