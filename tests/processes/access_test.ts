@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { VirtualClock } from "rookery/sim";
 import { type AnyRef, startTree, supervisor } from "../../src/otp/mod.ts";
 import { processesPath, RunningActors } from "../../src/processes/actors.ts";
-import { unconnectedChild } from "../../src/processes/tree.ts";
+import { distributionOf } from "../../src/processes/tree.ts";
 import type { Down } from "../../src/protocol/distribution/effects.ts";
 
 /** The processes of a node without any other part. */
@@ -20,7 +20,7 @@ function start() {
     listenerFailed: () => {},
     dropped: () => {},
   });
-  root.send({ type: "child.start", spec: unconnectedChild(access) });
+  root.send({ type: "child.start", spec: distributionOf(access) });
   const processes = (): AnyRef => root.system.get(processesPath);
   return { access, processes, stop };
 }
