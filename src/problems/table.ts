@@ -39,14 +39,10 @@ const repeatAfterMs = 10 * minuteMs, repeatAfterMsMax = 60 * minuteMs;
 /** Gets each line of the log, and the problem if the line describes one. */
 export type WriteProblem = (line: string, finding?: Finding) => void;
 
-export interface CurrentProblem extends Finding {
+export interface CurrentProblem
+  extends Omit<Finding, "count">, Omit<NodeProblem, "id" | "kind" | "stack"> {
   /** Its public `id`. */
   readonly serial: number;
-  readonly subject: string;
-  readonly text: string;
-  readonly severity: "critical" | "warning";
-  readonly sinceMs: number;
-  readonly count: number;
 }
 
 interface Row {
