@@ -7,12 +7,7 @@
  *
  * @module
  */
-import {
-  type ListedLog,
-  PAGE_ENTRIES,
-  STEPS_PREFIX,
-} from "../../format/logs.ts";
-import { raw, type Read, sql } from "./sql.ts";
+import { STEPS_PREFIX } from "../../format/logs.ts";
 
 /** A range, so that it uses the index. `0` follows `/`. */
 export const isStepLog: string = `(name >= '${STEPS_PREFIX}' AND name < '${
@@ -39,19 +34,3 @@ export const forgetLogs: string = `
 export const deleteRuns: string =
   "UPDATE durable_run SET outcome = 'deleted' WHERE id = OLD.id;";
 export const forgetRuns: string = "DELETE FROM durable_run WHERE id = OLD.id;";
-
-export async function listLogs(
-  read: Read,
-  id: string,
-): Promise<readonly ListedLog[]> {
-  const rows = await read(
-    sql`SELECT name, first, last, lease FROM durable_log WHERE id = ${id} AND first <= last
-      AND NOT ${raw(isStepLog)} ORDER BY name LIMIT ${PAGE_ENTRIES}`,
-  );
-  return rows.map(({ name, first, last, lease }) => ({
-    name: String(name),
-    first: Number(first),
-    last: Number(last),
-    isPiped: lease !== null,
-  }));
-}
