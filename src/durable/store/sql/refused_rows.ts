@@ -38,25 +38,6 @@ export async function findRefusedRows(
   ));
 }
 
-/** Skips through the index of ids from each type to the next. */
-export async function findKnownTypes(read: Read): Promise<readonly string[]> {
-  const known = new Set<string>();
-  for (const { about } of await read(sql`SELECT about FROM durable_lease`)) {
-    const { types = [], saved = [] } = JSON.parse(String(about));
-    for (const [type] of types) known.add(type);
-    for (const type of saved) known.add(type);
-  }
-  for (let after = "";;) {
-    const [next] = await read(
-      sql`SELECT id FROM durable_actor WHERE id > ${after} ORDER BY id LIMIT 1`,
-    );
-    if (!next) return [...known].sort();
-    const [type] = String(next.id).split("/");
-    known.add(type!);
-    after = `${type}0`;
-  }
-}
-
 /** It reads no clock, so it also works in an old backup. */
 async function byExpiry(read: Read): Promise<Query> {
   const rows = await read(distinctExpiries);
