@@ -116,6 +116,23 @@ Deno.test("a postponed ask keeps its place once a retry has joined it", async ()
   assert.deepEqual(outcomes.slice(37), ["busy", "timeout", "busy"]);
 });
 
+Deno.test("after a move, postponed asks still get busy in time, unless a retry has joined them", async () => {
+  const cluster = new DurableCluster();
+  const { host, hot } = await cluster.startShop(200);
+  const next = await cluster.startHost();
+  next.node.host("shop", cluster.shop(next.compute, 200));
+  const ask = (n: number, timeoutMs: number) =>
+    outcomeOf(hot.ask({ type: "work", n }, { timeoutMs, id: `${n}` }));
+  const firsts = Array.from({ length: 22 }, (_, n) => ask(n, 3_000));
+  await cluster.sim.advanceAsync(200);
+  const retry = ask(20, 60_000);
+  await cluster.sim.advanceAsync(200);
+  await cluster.sim.settle(host.node.stop());
+  assert.equal(await cluster.sim.settle(retry), "answered");
+  const outcomes = await cluster.sim.settle(Promise.all(firsts));
+  assert.deepEqual(outcomes.slice(19), ["busy", "timeout", "busy"]);
+});
+
 Deno.test("a refusal says that the actor is busy, and hasn't processed the ask", async () => {
   const cluster = new DurableCluster(), { hot } = await cluster.startShop(100);
   const asks = Array.from(
