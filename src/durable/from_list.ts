@@ -13,6 +13,7 @@ import type {
   OptionsOf,
 } from "../api/live_lists.ts";
 import type { EntryOr, TypeName } from "../api/register.ts";
+import { asHost } from "../xstate/host_context.ts";
 import { shown } from "./format/term.ts";
 import { type ListSource, SLOW, watchList } from "./host/live_lists.ts";
 
@@ -37,7 +38,8 @@ interface Listed {
  *   pages choose the keys, restrict those in `authorize`.
  * - The compiler checks the options if you extend `Register`, or write `fromList<Actors["order"]>(…)`.
  * - The rows have all fields of the type's `index`. Leave private ones out in the `view` of `serve`.
- * - If `optionsOf` throws, the call for that key fails. If `node.list` would reject the options, the list is `stale`.
+ * - While `optionsOf` throws, or `node.list` would reject its options, the list is `stale`.
+ * - If a machine invokes a list, the `id` of that `invoke` is the list's key.
  */
 export function fromList<
   Entry = unknown,
@@ -54,14 +56,16 @@ export function fromList<
       'fromList needs a type and a function of the key, as in fromList("order", (key) => ({ where: { shop: key } }))',
     );
   }
-  const rows = fromCallback<Listed, string>(({ self, input, sendBack }) =>
-    watchList(
+  const rows = fromCallback<Listed, string>(({ self, input, sendBack }) => {
+    const read = (): LiveListOptions => optionsOf(input) as LiveListOptions;
+    let options: LiveListOptions | undefined;
+    return watchList(
       sourceOf(self),
       type,
-      checked(optionsOf(input) as LiveListOptions),
+      () => options ??= checked(asHost(self, read)),
       (change) => sendBack({ type: "rookery.listed", change }),
-    )
-  );
+    );
+  });
   const machine = setup({
     types: { context: {} as LiveList, events: {} as Listed },
     actors: { rows },

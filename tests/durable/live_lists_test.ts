@@ -1,5 +1,6 @@
 /** The rules of `fromList`, on the simulated clock. */
 import assert from "node:assert/strict";
+import { AsyncLocalStorage } from "node:async_hooks";
 import { type Node, startNode } from "rookery";
 import {
   type Append,
@@ -421,8 +422,20 @@ Deno.test("wrong options make a list stale, and the node says why once", async (
   await desk.sim.advanceAsync(1_000);
   const memos = await desk.sim.settle(node.actor("memos", "a").snapshot());
   assert.match(memos.context.error, /memo is hosted with store: false/);
+});
 
-  node.host("any", fromList("ticket", (key) => JSON.parse(key)), inMemory);
+Deno.test("the subscribers of a list get the error of its function, and the rows once that works", async () => {
+  await using desk = new Desk();
+  const node = await desk.writer(), tenant = new AsyncLocalStorage<string>();
+  await desk.set(node, "a", { tenant: "host" });
+  let isMended = false, calls = 0, latest: LiveList | undefined;
+  const machine = fromList("ticket", (key) => {
+    calls++;
+    return isMended
+      ? { where: { tenant: tenant.getStore() } }
+      : JSON.parse(key);
+  });
+  tenant.run("host", () => node.host("any", machine, inMemory));
   for (
     const [key, message] of [
       ["{", /JSON/],
@@ -432,10 +445,21 @@ Deno.test("wrong options make a list stale, and the node says why once", async (
       ['{"countMax":100001}', /countMax must be a whole number/],
     ] as const
   ) {
-    await desk.sim.settle(
-      assert.rejects(node.actor("any", key).snapshot(), message),
+    const { context } = await desk.sim.settle(
+      node.actor("any", key).waitFor(({ value }) => value === "stale"),
     );
+    assert.match(context.error, message);
   }
+  node.actor("any", "{").subscribe(({ context }) => latest = context);
+  await desk.sim.advanceAsync(10_000);
+  assert.match(desk.reported("store_warning").join(), /is stale: .*JSON/);
+  isMended = true;
+  calls = 0;
+  await desk.sim.advanceAsync(2_000);
+  await desk.set(node, "b", { tenant: "host" });
+  await desk.sim.advanceAsync(1_000);
+  assert.deepEqual(latest!.actors.map(({ key }) => key), ["a", "b"]);
+  assert.deepEqual([latest!.error, calls], [undefined, 1]);
 });
 
 Deno.test("host refuses a list that would be stored or never end, and a store that can't serve it", async () => {

@@ -54,8 +54,12 @@ class Users extends Replicas {
     return node;
   }
 
-  async filled(count: number, options: object = asTyped): Promise<Node> {
-    const node = await this.host(options);
+  async filled(
+    count: number,
+    options: object = asTyped,
+    machine = user,
+  ): Promise<Node> {
+    const node = await this.host(options, machine);
     await this.sim.settle(
       Promise.all(
         keysUpTo(count).map((key) => node.actor("user", key).create()),
@@ -151,6 +155,84 @@ Deno.test("with the same code, a start loads one page, and a search loads nothin
     "findValues",
     "list",
   ]);
+});
+
+Deno.test("a type without index and migrate loads no actor at its start", async () => {
+  await using all = new Users();
+  await all.stop(await all.filled(2, {}));
+  all.calls = [];
+  await all.host({});
+  await all.sim.advanceAsync(2_000);
+  assert.ok(!all.calls.includes("load"));
+});
+
+Deno.test("beside an old host, a list loads only the actors in a renamed state", async () => {
+  await using all = new Users();
+  const before = userOf("1", "here", { here: { on: { go: "off" } }, off: {} });
+  const old = await all.filled(120, {}, before);
+  await all.sim.settle(old.actor("user", "0").ask({ type: "go" }));
+  const node = await all.host({
+    migrate: migrating((stored) =>
+      stored.value === "off" ? { ...stored, value: "away" } : stored
+    ),
+  }, userOf("2", "here", { away: {} }));
+  await all.sim.advanceAsync(2_000);
+  all.calls = [];
+  const { actors } = await node.list("user", { limit: 3 });
+  assert.deepEqual(actors.map(({ state }) => state), ["away", "here", "here"]);
+  assert.deepEqual(all.calls, ["list", "load"]);
+});
+
+Deno.test("with one page of actors, a search finds at once what a host with other code has written", async () => {
+  await using all = new Users();
+  const old = await all.filled(0), node = await all.host(lowered);
+  await all.sim.advanceAsync(2_000);
+  await all.set(old, "1", "Bob");
+  assert.equal(await node.count("user", { where: { name: "bob" } }), 1);
+});
+
+Deno.test("a rollback of migrate restores a field, although the sample shows no difference", async () => {
+  await using all = new Users();
+  const old = await all.filled(120);
+  await all.set(old, "99", "Bob");
+  await all.stop(old);
+  const migrate = migrating((stored) => {
+    const name = stored.context.name.replace("Bob", "Robert");
+    return { ...stored, context: { name } };
+  });
+  const node = await all.host({ ...asTyped, migrate }, userOf("2"));
+  await all.sim.advanceAsync(2_000);
+  assert.equal(await all.count(node, "Robert"), 1);
+  await all.stop(node);
+  assert.equal(await all.count(await all.host(asTyped), "Bob"), 1);
+});
+
+Deno.test("long values of which release 0.1.0 has stored only digests are listed, and stored for nodes that host nothing", async () => {
+  await using all = new Users();
+  const old = await all.start(
+    intercepted(all.store, (call, method, [batch]: any[]) => {
+      for (const append of method === "append" ? batch : []) {
+        const record = JSON.parse(append.state), { bookkeeping } = record;
+        bookkeeping.indexed = bookkeeping.indexed.replace(/\{.*/, "");
+        append.state = JSON.stringify(record);
+      }
+      return call();
+    }),
+  );
+  old.host("user", user, asTyped);
+  await all.sim.advanceAsync(1_000);
+  await all.set(old, "1", "Zoë");
+  await all.stop(old);
+  const fieldsAt = async (node: Node) =>
+    (await all.sim.settle(node.list("user", { fields: true }))).actors[0]!
+      .fields;
+  const reader = await all.start();
+  assert.equal(await fieldsAt(reader), undefined);
+  all.failsAppends = true;
+  assert.deepEqual(await fieldsAt(await all.host(asTyped)), { name: "Zoë" });
+  all.failsAppends = false;
+  await all.sim.advanceAsync(5_000);
+  assert.deepEqual(await fieldsAt(reader), { name: "Zoë" });
 });
 
 Deno.test("an actor that doesn't fit is listed as it is stored, and is loaded only by the pass", async () => {

@@ -57,7 +57,8 @@ export interface ListSource {
 }
 
 interface Watched {
-  readonly options: LiveListOptions;
+  /** May throw, which fails the load. */
+  readonly optionsOf: () => LiveListOptions;
   /** Gets the whole list, or only an error. */
   readonly listener: (change: Partial<LiveList>) => void;
   state:
@@ -80,13 +81,13 @@ interface Loading {
 export function watchList(
   source: ListSource,
   type: string,
-  options: LiveListOptions,
+  optionsOf: Watched["optionsOf"],
   listener: Watched["listener"],
 ): () => void {
   const known = source.access.changes.listeners.get(type) as
     | LiveLists
     | undefined;
-  return (known ?? new LiveLists(source, type)).add(options, listener);
+  return (known ?? new LiveLists(source, type)).add(optionsOf, listener);
 }
 
 /** It exists as long as it has a list. */
@@ -114,9 +115,12 @@ class LiveLists implements ChangeListener {
     this.#stopListening = source.access.health.listen(() => this.reload());
   }
 
-  add(options: LiveListOptions, listener: Watched["listener"]): () => void {
+  add(
+    optionsOf: Watched["optionsOf"],
+    listener: Watched["listener"],
+  ): () => void {
     const state = { is: "failed" } as const;
-    const list: Watched = { options, listener, state, failures: 0 };
+    const list: Watched = { optionsOf, listener, state, failures: 0 };
     this.#all.add(list);
     this.#load(list);
     if (this.#all.size === 1) this.awaitPoll(this.#source.access.changes.poll);
@@ -181,7 +185,7 @@ class LiveLists implements ChangeListener {
 
   async #read(list: Watched, state: Loading): Promise<void> {
     const { lists, needRows } = this.#source, type = this.#type;
-    const { countMax = 0, ...options } = list.options;
+    const { countMax = 0, ...options } = list.optionsOf();
     const onlyCounts = options.limit === 0;
     while (list.state === state) {
       state.isOutdated = false;
@@ -271,7 +275,7 @@ class LiveLists implements ChangeListener {
   }
 
   async #show(list: Watched, window: ListWindow): Promise<LiveList> {
-    const { countMax } = list.options, { rows, search, shown } = window;
+    const { countMax } = list.optionsOf(), { rows, search, shown } = window;
     const count = countMax && Math.min(rows.length, countMax);
     const actors = await Promise.all(
       rows.slice(0, shown).map((row) => this.#actorOf(row, search)),
@@ -286,12 +290,6 @@ class LiveLists implements ChangeListener {
     search: Search,
   ): Promise<ListedActor | undefined> {
     const { lists } = this.#source, { type, withTerms = false } = search;
-    const read = async (query: Search): Promise<ListedActor | undefined> => {
-      const { actors, incomplete } = await lists.actorsOf([row], query);
-      // That write comes back as a change. The host reports its failure.
-      for (const id of incomplete) void Promise.allSettled([lists.index(id)]);
-      return actors[0];
-    };
     const ifSame = (actor?: ListedActor): ListedActor | undefined =>
       actor?.status === row.status && actor.state === row.value &&
         Object.entries(actor.fields ?? {})
@@ -299,9 +297,10 @@ class LiveLists implements ChangeListener {
         ? actor
         : undefined;
     if (!this.#actors.has(row)) {
-      this.#actors.set(row, read({ type, withTerms, limit: 1 }).then(ifSame));
+      const query = { type, withTerms, limit: 1 };
+      this.#actors.set(row, lists.actorOf(row, query).then(ifSame));
     }
-    return await this.#actors.get(row) ?? await read(search);
+    return await this.#actors.get(row) ?? await lists.actorOf(row, search);
   }
 
   /** Makes the lists that depend on a task stale if it is slow, and loads them again if it fails. */
