@@ -9,6 +9,7 @@
 import type { DurableStore, StoredActor } from "../../ports/store.ts";
 import {
   type BacklogRows,
+  charsIn,
   numbersIn,
   rowIn,
   rowKeyOf,
@@ -32,15 +33,12 @@ export async function readBacklog(
     const body = receipt?.body;
     return body && rowIn(await store.unsealText?.(body) ?? body);
   }));
-  let at = 0;
-  const byPath = new Map(index.ranges.map(([path, ranges]) => [
-    path,
-    numbersIn(ranges).flatMap((n) => {
-      const row = rows[at++];
-      return row ? { n, ...row } : [];
-    }),
-  ]));
-  return { index, byPath, missing: rows.filter((row) => !row).length };
+  const found = rows.flatMap((row, at) =>
+    row ? { n: numbers[at]!, ...row } : []
+  );
+  const byNumber = new Map(found.map((row) => [row.n, row]));
+  const missing = rows.length - found.length;
+  return { index, byNumber, chars: charsIn(found), missing };
 }
 
 /** Saves parsing most states. */
