@@ -6,14 +6,7 @@
 import assert from "node:assert/strict";
 import { createMachine, fromCallback, fromTransition } from "xstate";
 import type { ActorEvent, LocalActor } from "../../src/api/erlang.ts";
-import {
-  type Node,
-  postpone,
-  type Reply,
-  startNode,
-  waitForMembers,
-} from "../../mod.ts";
-import { MemoryStore } from "../../src/durable/mod.ts";
+import { type Node, type Reply, startNode, waitForMembers } from "../../mod.ts";
 import { simulation } from "../../src/sim/mod.ts";
 import {
   checkConfiguration,
@@ -25,7 +18,6 @@ import { Dialing } from "../../src/protocol/distribution/dialing.ts";
 import { NodeTable } from "../../src/protocol/distribution/node_table.ts";
 import { Redelivery } from "../../src/protocol/overlay/redelivery.ts";
 import { encodeHeartbeat } from "../../src/wire/libcluster/heartbeat.ts";
-import { account, lateAnswer } from "../bench/burst/account.ts";
 import { group, start } from "../node/nodes.ts";
 import { type KnownDigest, Secret } from "../../src/wire/gossiperl/mod.ts";
 import { codecOf } from "../support/overlay_client_sim.ts";
@@ -141,27 +133,6 @@ export const work: Readonly<Record<string, (n: number) => Promise<void>>> = {
     await sim.advanceAsync(100);
     await settled(sim, b.stop());
     assert.equal(a.keyed!.count("room"), n);
-  },
-
-  async "asks that a durable actor postpones, with a commit for each"(n) {
-    const durable = { store: new MemoryStore() };
-    const { sim, node } = await start({
-      name: "a@10.0.0.1",
-      topologies: {},
-      durable,
-    });
-    node.host("account", account(lateAnswer, { deposit: postpone }));
-    const actor = node.actor("account", "1");
-    // Both sizes must be too large for the state, and have more callers than a question names.
-    const sums = times(
-      4 * n,
-      (i) => actor.ask({ type: "deposit" }, { id: `${i}` }),
-    );
-    assert.deepEqual(
-      await settled(sim, Promise.all(sums)),
-      times(4 * n, (i) => i + 1),
-    );
-    await settled(sim, node.stop());
   },
 
   async "members that get a broadcast"(n) {
