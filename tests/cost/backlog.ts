@@ -32,7 +32,7 @@ export async function behindBacklogs(few: number) {
   async function prepare(callers: number) {
     const actor = node.actor("turnstile", `${callers}`);
     const pass = () =>
-      actor.ask({ type: "pass" }, { id: `${made++}`, timeoutMs: Infinity });
+      actor.ask({ type: "pass" }, { id: `${made++}`, timeoutMs: 600_000 });
     const waiting = Array.from({ length: callers }, pass);
     await sim.advanceAsync(100);
     return async (rounds: number) => {
