@@ -5,7 +5,7 @@
  */
 import assert from "node:assert/strict";
 import { createMachine } from "xstate";
-import { postpone, reply } from "../../mod.ts";
+import { postpone } from "../../mod.ts";
 import { MemoryStore } from "../../src/durable/mod.ts";
 import { start } from "../node/nodes.ts";
 import { settled } from "../support/settled.ts";
@@ -14,9 +14,7 @@ const turnstile = createMachine({
   initial: "locked",
   states: {
     locked: { on: { coin: "open", pass: postpone } },
-    open: {
-      on: { pass: { target: "locked", actions: reply(() => "passed") } },
-    },
+    open: { on: { pass: "locked" } },
   },
 });
 
@@ -38,7 +36,8 @@ export async function behindBacklogs(few: number) {
     return async (rounds: number) => {
       while (rounds-- > 0) {
         actor.send({ type: "coin" });
-        assert.equal(await settled(sim, waiting.shift()!), "passed");
+        const snapshot = await settled(sim, waiting.shift()!);
+        assert.equal(Object(snapshot).value, "locked");
         waiting.push(pass());
         await sim.advanceAsync(1);
       }
