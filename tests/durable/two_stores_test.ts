@@ -4,6 +4,7 @@ import { MemoryStore } from "rookery/durable";
 import { saved } from "../keyed/saved/nodes.ts";
 import { counter, Fleet, type FleetNode, keysUpTo } from "./fleet.ts";
 import { someOf } from "../support/sim_scenario.ts";
+import { delayBy, intercepted } from "../support/store_link.ts";
 
 function addToAll(fleet: Fleet, { node }: FleetNode, type = "counter") {
   const asks = keysUpTo(20).map((key) =>
@@ -31,6 +32,28 @@ Deno.test("connected nodes that host a type on different stores warn once, and k
       warnings.join(),
       new RegExp(`${other.node.name} hosts counter too, but on another store`),
     );
+  }
+});
+
+Deno.test("a node whose first renewals are too slow takes no host of its store for a stranger", async () => {
+  const fleet = new Fleet(true), store = new MemoryStore();
+  const first = await fleet.start({ durable: { store } });
+  let isSlow = true;
+  const late = delayBy(fleet.sim.clock, 8_000);
+  const slow = intercepted(
+    store,
+    (call, method) => isSlow && method === "renewLease" ? late(call) : call(),
+  );
+  const second = await fleet.start({
+    wait_for_network: true,
+    durable: { store: slow },
+  });
+  await fleet.until(() => first.node.nodes().length === 1);
+  await fleet.pass(20_000);
+  isSlow = false;
+  await fleet.pass(6_000);
+  for (const { reported } of [first, second]) {
+    assert.deepEqual(reported("store_warning"), []);
   }
 });
 
