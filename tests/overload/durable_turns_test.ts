@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { postpone, reply } from "rookery";
 import { assign, createMachine, fromCallback } from "xstate";
+import { DurableHost } from "../../src/durable/host/host.ts";
 import { someOf } from "../support/sim_scenario.ts";
 import { outcomeOf, tally } from "./cluster.ts";
 import { DurableCluster } from "./durable_cluster.ts";
@@ -148,6 +149,24 @@ Deno.test("a caller gets the answers of each turn, and its actor is never idle",
   const tookMs = await cluster.sim.settle(Promise.all(asks));
   // An answer waits for its turn, three ways over the network, and the pauses between turns.
   assert.deepEqual(tookMs.filter((ms, n) => ms > 20.5 * n + 400), []);
+});
+
+Deno.test("large events don't travel again after each turn", async () => {
+  const cluster = new DurableCluster(), { hot } = await cluster.startShop(20);
+  const text = "x".repeat(20_000), { accept } = DurableHost.prototype;
+  let travelled = 0;
+  DurableHost.prototype.accept = function (batch, reply) {
+    travelled += batch.messages.length;
+    accept.call(this, batch, reply);
+  };
+  try {
+    const asks = upTo(60).map((n) => hot.ask({ type: "cpu", n, text }));
+    assert.deepEqual(await cluster.sim.settle(Promise.all(asks)), upTo(60));
+  } finally {
+    DurableHost.prototype.accept = accept;
+  }
+  // Without pauses, it would be over 900.
+  assert(travelled <= 500, `${travelled} events`);
 });
 
 Deno.test("the answers before a deletion arrive, although their actor has left the memory", async () => {

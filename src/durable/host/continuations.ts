@@ -2,8 +2,9 @@
  * The batches that were answered in part, until their senders continue them.
  *
  * An actor that is behind gives a caller the outcomes of each turn at once, and keeps the other messages. The caller then sends a
- * continuation: a stand-in for each of those messages, and the new ones. So the actor is never idle, no event travels twice,
- * and a lane still has one request under way. If anything fails, the sender repeats its unanswered messages as a new attempt.
+ * continuation: those messages again, and the new ones. So the actor is never idle, and a lane still has one request under way.
+ * A continuation is also a valid repetition, so a replica that takes it for one gives the right answers. If anything fails, the
+ * sender repeats its unanswered messages as a new attempt.
  *
  * @module
  */
