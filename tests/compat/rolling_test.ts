@@ -3,6 +3,7 @@
  *
  * @module
  */
+// deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
 import { pathToFileURL } from "node:url";
 import * as today from "rookery";
@@ -24,20 +25,23 @@ Deno.test("a batch that was answered in part can end on a node of 0.14.0", {
   const settings = { distribution: { cookie: "test" }, warnings: false };
   const startHost = async ({ startNode, reply }: typeof today, at: string) => {
     const { world, compute } = slowHost(sim, at, 0, true);
-    const node = await sim.settle(
+    const node: any = await sim.settle(
       startNode({ ...settings, durable: { store } }, world),
     );
-    const add = assign(({ context }) => (compute(10), { n: context.n + 1 }));
+    const add = assign(({ context }: any) => {
+      compute(10);
+      return { n: context.n + 1 };
+    });
     const machine = createMachine({
       context: { n: 0 },
-      on: { add: { actions: [add, reply(({ context }) => context.n)] } },
+      on: { add: { actions: [add, reply(({ context }: any) => context.n)] } },
       initial: "held",
       states: {
         // Work keeps the actor with its first host, so the other passes its calls on.
         held: { invoke: { src: fromCallback(() => {}) }, on: { end: "free" } },
         free: {},
       },
-    });
+    } as any);
     node.host("counter", machine);
     return node;
   };
@@ -56,7 +60,7 @@ Deno.test("a batch that was answered in part can end on a node of 0.14.0", {
       Promise.all([end, ...first, ...later]),
     );
     assert.deepEqual(answers, Array.from({ length: 40 }, (_, n) => n + 1));
-    const { context } = await sim.settle(counter.snapshot(patient));
+    const { context } = await sim.settle<any>(counter.snapshot(patient));
     assert.equal(context.n, 40);
   }
 });

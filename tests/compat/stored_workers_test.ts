@@ -1,3 +1,4 @@
+// deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
 import type { NodeEvent } from "rookery";
 import { Try } from "../../src/protocol/messaging/lanes.ts";
@@ -38,10 +39,12 @@ testDatabases("stored/workers", async (t, source, before) => {
       const { context } = await parcel.snapshot(patient);
       const shown = (time: unknown) => `${time!.constructor.name} ${time}`;
       assert.deepEqual(context.times.map(shown), times().map(shown));
-      const entries = await parcel.log("weights").read(patient);
-      assert.deepEqual(entries.map(({ value }) => value), [2_000]);
+      const entries = await (parcel as any).log("weights").read(patient);
+      assert.deepEqual(entries.map(({ value }: any) => value), [2_000]);
       for (const grams of [2_000, 3_000]) {
-        const label = await node.actor("label", `${grams}`).snapshot(patient);
+        const label: any = await node.actor("label", `${grams}`).snapshot(
+          patient,
+        );
         assert.deepEqual(label.context, { grams });
       }
     },

@@ -143,7 +143,8 @@ export function hostParcels(node: Depot, unit: "g" | "kg"): void {
 }
 
 export function hostLabels(node: Depot): void {
-  node.host("label", label);
+  // deno-lint-ignore no-explicit-any
+  (node as any).host("label", label);
 }
 
 /** It has no `identify`, and `authorize` adds this user. */
