@@ -25,13 +25,8 @@ const partsOn: Readonly<Record<"desktop" | "phone", readonly PagePart[]>> = {
   phone: ["Actors", "Chart", "Events", "Cluster"],
 };
 
-for (const device of ["desktop", "phone"] as const) {
-  // A phone shows the same colours as a desktop, so the gate gives each of them one theme.
-  for (
-    const theme of device === "phone"
-      ? someOf("themes", themes.toReversed())
-      : someOf("themes", themes)
-  ) {
+for (const device of someOf("axe devices", ["desktop", "phone"] as const)) {
+  for (const theme of someOf("themes", themes)) {
     Deno.test({
       name:
         `axe finds no violations in any part of the page, ${theme} on a ${device}`,

@@ -20,6 +20,8 @@ import { patienceMs } from "../support/node_process.ts";
 import { PostgresServer } from "../support/postgres.ts";
 import { resize } from "../support/browser/page.ts";
 import { oldBrowser } from "../support/browser/old_browser.ts";
+import { replicated } from "../support/browser/replicas.ts";
+import { inSoak } from "../support/soak.ts";
 
 const main = fileURLToPath(
   new URL("../../docs/examples/agent/main.ts", import.meta.url),
@@ -56,131 +58,143 @@ Deno.test({
   assert.ok(Deno.statSync(`${cwd}/agent.db`).isFile);
 });
 
-Deno.test({
-  name: "the agent on two replicas and an OpenAI-compatible model",
-  ignore: needs("chromium", "postgres"),
-}, async (test) => {
-  await using made = new AsyncDisposableStack();
-  const database = await made.use(await PostgresServer.start()).newSchema();
-  const model = await mockModel(made);
-  const replicas = new Map<string, Awaited<ReturnType<typeof startReplica>>>();
-  const add = async (name: string): Promise<void> => {
-    const env = {
-      DATABASE_URL: database,
-      MODEL_URL: model.url,
-      MODEL: "mock",
-      MODEL_API_KEY: name,
+Deno.test(
+  inSoak({
+    name: "the agent on two replicas and an OpenAI-compatible model",
+    ignore: needs("chromium", "postgres"),
+  }, replicated.includes("agent")),
+  async (test) => {
+    await using made = new AsyncDisposableStack();
+    const database = await made.use(await PostgresServer.start()).newSchema();
+    const model = await mockModel(made);
+    const replicas = new Map<
+      string,
+      Awaited<ReturnType<typeof startReplica>>
+    >();
+    const add = async (name: string): Promise<void> => {
+      const env = {
+        DATABASE_URL: database,
+        MODEL_URL: model.url,
+        MODEL: "mock",
+        MODEL_API_KEY: name,
+      };
+      replicas.set(name, await startReplica(made, { env }));
     };
-    replicas.set(name, await startReplica(made, { env }));
-  };
-  await Promise.all([add("a"), add("b")]);
-  /** New connections go to the first of these that takes them. */
-  const ports = () => [...replicas.values()].map(({ port }) => port);
-  const port = await balancer(made, ports);
-  const page = await open(made, port);
-  const shows = (...texts: string[]): Promise<void> =>
-    eventually(async () => {
-      const shown = await page.getByRole("log").locator("p").allTextContents();
-      assert.deepEqual(shown.slice(-texts.length), texts);
+    await Promise.all([add("a"), add("b")]);
+    /** New connections go to the first of these that takes them. */
+    const ports = () => [...replicas.values()].map(({ port }) => port);
+    const port = await balancer(made, ports);
+    const page = await open(made, port);
+    const shows = (...texts: string[]): Promise<void> =>
+      eventually(async () => {
+        const shown = await page.getByRole("log").locator("p")
+          .allTextContents();
+        assert.deepEqual(shown.slice(-texts.length), texts);
+      });
+
+    await test.step("a reload loses no token", async () => {
+      await say(page, "first");
+      const answer = await model.next();
+      answer.say("One ", "two ");
+      await shows("first", "One two ");
+      await page.reload();
+      answer.say("three ");
+      await shows("first", "One two three ");
+      answer.end("four.");
+      await shows("first", "One two three four.");
     });
 
-  await test.step("a reload loses no token", async () => {
-    await say(page, "first");
-    const answer = await model.next();
-    answer.say("One ", "two ");
-    await shows("first", "One two ");
-    await page.reload();
-    answer.say("three ");
-    await shows("first", "One two three ");
-    answer.end("four.");
-    await shows("first", "One two three four.");
-  });
+    await test.step("stop ends the request to the model, and keeps what was said", async () => {
+      await say(page, "second");
+      const answer = await model.next();
+      assert.deepEqual(answer.said, ["first", "One two three four.", "second"]);
+      answer.say("Half");
+      await shows("second", "Half");
+      await page.getByRole("button", { name: "Stop" }).click();
+      await answer.closed;
+      await shows("second", "Half", "Stopped");
+    });
 
-  await test.step("stop ends the request to the model, and keeps what was said", async () => {
-    await say(page, "second");
-    const answer = await model.next();
-    assert.deepEqual(answer.said, ["first", "One two three four.", "second"]);
-    answer.say("Half");
-    await shows("second", "Half");
-    await page.getByRole("button", { name: "Stop" }).click();
-    await answer.closed;
-    await shows("second", "Half", "Stopped");
-  });
+    await test.step("stop ends the sub-agent too", async () => {
+      await say(page, "third");
+      (await model.next()).call("research", { question: "Where is it?" });
+      const research = await model.next();
+      assert.deepEqual(research.said, ["Where is it?"]);
+      await shows("third", "A sub-agent is looking into it");
+      await page.getByRole("button", { name: "Stop" }).click();
+      await research.closed;
+      await shows("third", "Stopped");
+    });
 
-  await test.step("stop ends the sub-agent too", async () => {
-    await say(page, "third");
-    (await model.next()).call("research", { question: "Where is it?" });
-    const research = await model.next();
-    assert.deepEqual(research.said, ["Where is it?"]);
-    await shows("third", "A sub-agent is looking into it");
-    await page.getByRole("button", { name: "Stop" }).click();
-    await research.closed;
-    await shows("third", "Stopped");
-  });
+    await test.step("an answer that breaks off, or calls a tool wrongly, is replaced by the next attempt", async () => {
+      await say(page, "fourth");
+      const answer = await model.next();
+      answer.say("Broken");
+      await shows("fourth", "Broken");
+      answer.fail();
+      (await model.next()).call("refund", { cents: "all" });
+      (await model.next()).end("Whole.");
+      await shows("fourth", "Whole.");
+    });
 
-  await test.step("an answer that breaks off, or calls a tool wrongly, is replaced by the next attempt", async () => {
-    await say(page, "fourth");
-    const answer = await model.next();
-    answer.say("Broken");
-    await shows("fourth", "Broken");
-    answer.fail();
-    (await model.next()).call("refund", { cents: "all" });
-    (await model.next()).end("Whole.");
-    await shows("fourth", "Whole.");
-  });
+    await test.step("SIGTERM lets the answer finish", async () => {
+      await say(page, "fifth");
+      const answer = await model.next();
+      answer.say("Before, ");
+      await shows("fifth", "Before, ");
+      const { child, port } = replicas.get(answer.replica)!;
+      child.kill("SIGTERM");
+      await eventually(() => assert.rejects(reach(port)));
+      answer.say("during, ");
+      await shows("fifth", "Before, during, ");
+      answer.end("after.");
+      assert.equal((await child.status).code, 0);
+      replicas.delete(answer.replica);
+      await add("c");
+      await shows("fifth", "Before, during, after.");
+    });
 
-  await test.step("SIGTERM lets the answer finish", async () => {
-    await say(page, "fifth");
-    const answer = await model.next();
-    answer.say("Before, ");
-    await shows("fifth", "Before, ");
-    const { child, port } = replicas.get(answer.replica)!;
-    child.kill("SIGTERM");
-    await eventually(() => assert.rejects(reach(port)));
-    answer.say("during, ");
-    await shows("fifth", "Before, during, ");
-    answer.end("after.");
-    assert.equal((await child.status).code, 0);
-    replicas.delete(answer.replica);
-    await add("c");
-    await shows("fifth", "Before, during, after.");
-  });
+    await test.step("after kill -9, the page shows one clean answer", async () => {
+      await say(page, "sixth");
+      const lost = await model.next();
+      assert.equal(lost.said.at(-1), "sixth");
+      lost.say("A first ", "attempt ");
+      await shows("sixth", "A first attempt ");
+      replicas.get(lost.replica)!.child.kill("SIGKILL");
+      const answer = await model.next();
+      answer.say("A clean ");
+      await shows("sixth", "A clean ");
+      answer.end("answer.");
+      await page.getByRole("button", { name: "Send" }).waitFor();
+      await shows(
+        "fifth",
+        "Before, during, after.",
+        "sixth",
+        "A clean answer.",
+      );
+    });
 
-  await test.step("after kill -9, the page shows one clean answer", async () => {
-    await say(page, "sixth");
-    const lost = await model.next();
-    assert.equal(lost.said.at(-1), "sixth");
-    lost.say("A first ", "attempt ");
-    await shows("sixth", "A first attempt ");
-    replicas.get(lost.replica)!.child.kill("SIGKILL");
-    const answer = await model.next();
-    answer.say("A clean ");
-    await shows("sixth", "A clean ");
-    answer.end("answer.");
-    await page.getByRole("button", { name: "Send" }).waitFor();
-    await shows("fifth", "Before, during, after.", "sixth", "A clean answer.");
-  });
-
-  await test.step("a long transcript loads its end, and the rest on demand", async () => {
-    const client = clientOf(`http://127.0.0.1:${port}/api`);
-    made.defer(() => client.close());
-    const key = new URL(page.url()).searchParams.get("chat")!;
-    const chat = client.actor("chat", key);
-    for (let turn = 1; turn <= 20; turn++) {
-      await chat.waitFor(({ value }) => value === "idle");
-      await chat.ask({ type: "say", text: `question ${turn}` });
-      (await model.next()).end(`answer ${turn}`);
-    }
-    await shows("question 20", "answer 20");
-    const first = page.getByText("first", { exact: true });
-    assert.equal(await first.count(), 1);
-    await page.reload();
-    await shows("question 20", "answer 20");
-    assert.equal(await first.count(), 0);
-    await page.getByRole("button", { name: "Show earlier" }).click();
-    await first.waitFor();
-  });
-});
+    await test.step("a long transcript loads its end, and the rest on demand", async () => {
+      const client = clientOf(`http://127.0.0.1:${port}/api`);
+      made.defer(() => client.close());
+      const key = new URL(page.url()).searchParams.get("chat")!;
+      const chat = client.actor("chat", key);
+      for (let turn = 1; turn <= 20; turn++) {
+        await chat.waitFor(({ value }) => value === "idle");
+        await chat.ask({ type: "say", text: `question ${turn}` });
+        (await model.next()).end(`answer ${turn}`);
+      }
+      await shows("question 20", "answer 20");
+      const first = page.getByText("first", { exact: true });
+      assert.equal(await first.count(), 1);
+      await page.reload();
+      await shows("question 20", "answer 20");
+      assert.equal(await first.count(), 0);
+      await page.getByRole("button", { name: "Show earlier" }).click();
+      await first.waitFor();
+    });
+  },
+);
 
 async function startReplica(
   made: AsyncDisposableStack,

@@ -24,6 +24,7 @@ import {
 import { patienceMs } from "../support/browser/visit.ts";
 import { eventually } from "../support/eventually.ts";
 import { freePort } from "../support/free_port.ts";
+import { takingTurns } from "../support/soak.ts";
 
 const browser = openBrowser();
 
@@ -32,7 +33,10 @@ const expectedErrors = /status of (?:404|503)|ERR_INCOMPLETE_CHUNKED/;
 
 const name = "west@127.0.0.1";
 
-Deno.test({
+/** The gate has the map, and two of these clusters with faults or without actors. */
+const inTurn = takingTurns("browser cluster", 2);
+
+Deno.test(inTurn({
   name:
     "a node shows the actors of another one, and the page says when that one is killed",
   ignore,
@@ -68,9 +72,9 @@ Deno.test({
     await rowOf(page, "distribution/inspector").waitFor();
     assert.match(page.url(), /node=west%40127\.0\.0\.1/);
   },
-});
+}));
 
-Deno.test({
+Deno.test(inTurn({
   name: "a killed node stays on the map as disconnected",
   ignore,
   fn: async () => {
@@ -91,9 +95,9 @@ Deno.test({
     await waitUntilEqual(page, () => well.count(), () => 1);
     await visit.screenshot("cluster-disconnected");
   },
-});
+}));
 
-Deno.test({
+Deno.test(inTurn({
   name:
     "a node that misses one visit of the map is visited again without a pause",
   ignore,
@@ -119,7 +123,7 @@ Deno.test({
     await page.getByRole("cell", { name: "no known problems" }).nth(1)
       .waitFor();
   },
-});
+}));
 
 Deno.test({
   name: "the map of the cluster lists all nodes, and each links to its actors",
@@ -162,32 +166,35 @@ Deno.test({
   },
 });
 
-Deno.test({
-  name:
-    "a node without actors opens on its beacon, and says how to connect the peer that it has discovered",
-  ignore,
-}, async () => {
-  const topologies = {
-    gossip: { announce: true, port: freePort(), multicast_if: "127.0.0.1" },
-  };
-  await using shown = await startInspectedNode({ topologies });
-  await using _west = await startInspectedNode({ topologies, name });
-  await using visit = await browser.visit(shown.loginAddress);
-  const { page } = visit;
-  await page.getByRole("treeitem", {
-    name: /^beacon, machine, announcing/,
-    selected: true,
-  }).waitFor();
-  await sideOf(page).getByRole("button", { name: /1 node, 1 discovered$/ })
-    .click();
-  await page.getByRole("region", { name: "How to connect" }).getByText(
-    "--cookie SECRET",
-  ).waitFor();
-  await page.getByRole("row", { name }).getByText("not connected").waitFor();
-  await subjectsOf(page).getByRole("button", { name: /^topology gossip/ })
-    .click();
-  await page.getByRole("region", { name: "Peers" }).getByRole("button", {
-    name,
-  }).click();
-  await panelOf(page).getByRole("heading", { name }).waitFor();
-});
+Deno.test(
+  inTurn({
+    name:
+      "a node without actors opens on its beacon, and says how to connect the peer that it has discovered",
+    ignore,
+  }),
+  async () => {
+    const topologies = {
+      gossip: { announce: true, port: freePort(), multicast_if: "127.0.0.1" },
+    };
+    await using shown = await startInspectedNode({ topologies });
+    await using _west = await startInspectedNode({ topologies, name });
+    await using visit = await browser.visit(shown.loginAddress);
+    const { page } = visit;
+    await page.getByRole("treeitem", {
+      name: /^beacon, machine, announcing/,
+      selected: true,
+    }).waitFor();
+    await sideOf(page).getByRole("button", { name: /1 node, 1 discovered$/ })
+      .click();
+    await page.getByRole("region", { name: "How to connect" }).getByText(
+      "--cookie SECRET",
+    ).waitFor();
+    await page.getByRole("row", { name }).getByText("not connected").waitFor();
+    await subjectsOf(page).getByRole("button", { name: /^topology gossip/ })
+      .click();
+    await page.getByRole("region", { name: "Peers" }).getByRole("button", {
+      name,
+    }).click();
+    await panelOf(page).getByRole("heading", { name }).waitFor();
+  },
+);

@@ -20,6 +20,7 @@ import {
 } from "../support/browser/page.ts";
 import { Program } from "../support/browser/program.ts";
 import { freePort } from "../support/free_port.ts";
+import { takingTurns } from "../support/soak.ts";
 
 const browser = openBrowser();
 
@@ -27,7 +28,10 @@ const browser = openBrowser();
 const expectedErrors =
   /ERR_CONNECTION_(?:REFUSED|RESET)|ERR_EMPTY_RESPONSE|ERR_INCOMPLETE_CHUNKED|status of (?:401|503)/;
 
-Deno.test({
+/** The gate has two of these disturbances. */
+const inTurn = takingTurns("browser connection", 4);
+
+Deno.test(inTurn({
   name:
     "the page reconnects to a restarted program, with the same actor selected",
   ignore,
@@ -55,9 +59,9 @@ Deno.test({
       "true",
     );
   },
-});
+}));
 
-Deno.test({
+Deno.test(inTurn({
   name:
     "after the restart of a node, the page shows the same actor, and asks for a login only if the token has changed",
   ignore,
@@ -81,9 +85,9 @@ Deno.test({
     await chartOf(page).getByRole("heading", { name: /server$/ }).waitFor();
     await waitForConnectionState(page, "live");
   },
-});
+}));
 
-Deno.test({
+Deno.test(inTurn({
   name: "a tab doesn't renew a session that has expired",
   ignore,
   fn: async () => {
@@ -98,9 +102,9 @@ Deno.test({
     await page.request.post(`${shown.address}inspector/logout`);
     await page.getByRole("button", { name: "Log in" }).waitFor();
   },
-});
+}));
 
-Deno.test({
+Deno.test(inTurn({
   name: "after a logout, no tab logs in again with its token",
   ignore,
   fn: async () => {
@@ -121,9 +125,9 @@ Deno.test({
     await other.getByRole("button", { name: "Log out" }).click();
     await other.getByRole("button", { name: "Log in" }).waitFor();
   },
-});
+}));
 
-Deno.test({
+Deno.test(inTurn({
   name: "a page under another path sends requests only below that path",
   ignore,
   fn: async () => {
@@ -144,9 +148,9 @@ Deno.test({
     }
     assert.deepEqual(requests.filter((url) => !url.startsWith(mount)), []);
   },
-});
+}));
 
-Deno.test({
+Deno.test(inTurn({
   name: "a chart is shown although its node was too slow once",
   ignore,
   fn: async () => {
@@ -166,9 +170,9 @@ Deno.test({
       .waitFor();
     await chartShown(page);
   },
-});
+}));
 
-Deno.test({
+Deno.test(inTurn({
   name: "a pasted link wins over a selection made before the page notices it",
   ignore,
   fn: async () => {
@@ -183,9 +187,9 @@ Deno.test({
     await chartOf(page).getByRole("heading", { name: /cellar$/ }).waitFor();
     assert.equal(await page.evaluate("location.hash"), "#path=rooms/cellar");
   },
-});
+}));
 
-Deno.test({
+Deno.test(inTurn({
   name: "a delayed request doesn't undo a later selection",
   ignore,
   fn: async () => {
@@ -206,4 +210,4 @@ Deno.test({
       .waitFor();
     await panelOf(page).getByText("presses").waitFor();
   },
-});
+}));

@@ -23,11 +23,15 @@ import {
   waitForState,
   waitUntilEqual,
 } from "../support/browser/page.ts";
+import { takingTurns } from "../support/soak.ts";
 
 const browser = openBrowser();
 
 /** The part of the screen that the chart has at least. */
 const chartShare = 0.45;
+
+/** The gate has the first test, and one of these further visits of the demo. */
+const inTurn = takingTurns("browser demo", 4);
 
 Deno.test({
   name:
@@ -166,7 +170,7 @@ Deno.test({
   },
 });
 
-Deno.test({
+Deno.test(inTurn({
   name:
     "one click on the mark of a crash shows the state before it, and keys lead to the events around it",
   ignore,
@@ -202,9 +206,9 @@ Deno.test({
     await crash.waitFor({ state: "detached" });
     await chosen.getByText("baking → burning").waitFor();
   },
-});
+}));
 
-Deno.test({
+Deno.test(inTurn({
   name: "on a phone, everything that can be pressed has at least 40 px",
   ignore,
   fn: async () => {
@@ -235,9 +239,9 @@ Deno.test({
     );
     assert.equal(least, "40px");
   },
-});
+}));
 
-Deno.test({
+Deno.test(inTurn({
   name:
     "actors of other nodes are listed and found, and selecting one switches the node",
   ignore,
@@ -288,48 +292,51 @@ Deno.test({
     await shown("pong");
     await rowOf(page, "actors/pong").waitFor();
   },
-});
+}));
 
-Deno.test({
-  name:
-    "the form changes the counter, a member shows its thresholds, and a phone lists all actors at once",
-  ignore,
-}, async () => {
-  await using demo = await startInspectedDemo();
-  await using visit = await browser.visit(
-    `${demo.loginAddress}&path=actors/counter`,
-  );
-  const { page } = visit, panel = panelOf(page);
-  await panel.getByRole("region", { name: "Next" }).getByRole("button", {
-    name: /^add/,
-  }).click();
-  const form = page.getByRole("form", { name: "Send add" });
-  await form.getByLabel("Payload as JSON").fill('{"amount": 1000000}');
-  await form.getByText(/1000\d{3}/).waitFor();
-  await form.getByRole("button", { name: "Send" }).click();
-  const context = panel.getByRole("region", { name: "Context" });
-  await context.filter({ hasText: /sum\s*1000\d{3}/ }).waitFor();
+Deno.test(
+  inTurn({
+    name:
+      "the form changes the counter, a member shows its thresholds, and a phone lists all actors at once",
+    ignore,
+  }),
+  async () => {
+    await using demo = await startInspectedDemo();
+    await using visit = await browser.visit(
+      `${demo.loginAddress}&path=actors/counter`,
+    );
+    const { page } = visit, panel = panelOf(page);
+    await panel.getByRole("region", { name: "Next" }).getByRole("button", {
+      name: /^add/,
+    }).click();
+    const form = page.getByRole("form", { name: "Send add" });
+    await form.getByLabel("Payload as JSON").fill('{"amount": 1000000}');
+    await form.getByText(/1000\d{3}/).waitFor();
+    await form.getByRole("button", { name: "Send" }).click();
+    const context = panel.getByRole("region", { name: "Context" });
+    await context.filter({ hasText: /sum\s*1000\d{3}/ }).waitFor();
 
-  await search(page, "members/pool/");
-  await page.getByRole("option").first().click();
-  await chartOf(page).getByText(/silentForQuar/).filter({ visible: true })
-    .first().waitFor();
-  await context.filter({ hasText: /thresholds.*quarantineMs/ }).waitFor();
-  await visit.screenshot("member");
+    await search(page, "members/pool/");
+    await page.getByRole("option").first().click();
+    await chartOf(page).getByText(/silentForQuar/).filter({ visible: true })
+      .first().waitFor();
+    await context.filter({ hasText: /thresholds.*quarantineMs/ }).waitFor();
+    await visit.screenshot("member");
 
-  await using phone = await browser.visit(demo.loginAddress, {
-    device: "phone",
-  });
-  await openPart(phone.page, "Actors", "phone");
-  await phone.page.getByRole("button", { name: /pong west/ }).waitFor();
-  await waitUntilEqual(
-    phone.page,
-    () =>
-      phone.page.evaluate(
-        `[...document.querySelectorAll(".side-lists :is(.tree, .side-list)")]
+    await using phone = await browser.visit(demo.loginAddress, {
+      device: "phone",
+    });
+    await openPart(phone.page, "Actors", "phone");
+    await phone.page.getByRole("button", { name: /pong west/ }).waitFor();
+    await waitUntilEqual(
+      phone.page,
+      () =>
+        phone.page.evaluate(
+          `[...document.querySelectorAll(".side-lists :is(.tree, .side-list)")]
       .filter((list) => list.scrollHeight > list.clientHeight + 1).length`,
-      ),
-    () => 0,
-  );
-  await phone.screenshot("actors-phone");
-});
+        ),
+      () => 0,
+    );
+    await phone.screenshot("actors-phone");
+  },
+);

@@ -22,6 +22,7 @@ import {
   waitForNotification,
 } from "../support/browser/page.ts";
 import { eventually } from "../support/eventually.ts";
+import { takingTurns } from "../support/soak.ts";
 
 const browser = openBrowser();
 
@@ -37,8 +38,11 @@ async function openForm(page: Page, type: string): Promise<Locator> {
   return form;
 }
 
+/** The gate has one of these special cases. */
+const inTurn = takingTurns("browser form", 2);
+
 Deno.test(
-  { name: "the form says that a busy key keeps its event", ignore },
+  inTurn({ name: "the form says that a busy key keeps its event", ignore }),
   async () => {
     // A drain that is cut short leaves a timer of 10 ms, which Deno would take for a leak.
     await using _lastTimer = { [Symbol.asyncDispose]: () => pause(20) };
@@ -215,7 +219,7 @@ Deno.test({ name: "the form sends what it shows", ignore }, async (test) => {
 });
 
 Deno.test(
-  { name: "the form sends no integer that JSON would round", ignore },
+  inTurn({ name: "the form sends no integer that JSON would round", ignore }),
   async () => {
     await using shown = await startInspectedNode();
     shown.node.spawn("till", machineOf({ on: { pay: { actions: log } } }));

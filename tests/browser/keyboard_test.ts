@@ -16,11 +16,15 @@ import {
 } from "../support/browser/page.ts";
 import { Program } from "../support/browser/program.ts";
 import { eventually } from "../support/eventually.ts";
+import { takingTurns } from "../support/soak.ts";
 
 const browser = openBrowser();
 
 /** Limit for presses of the tab key. The page has about thirty stops. */
 const stopsMax = 80;
+
+/** The gate has the first test, and one of these further ways to operate the page. */
+const inTurn = takingTurns("browser keyboard", 3);
 
 Deno.test({
   name:
@@ -66,7 +70,7 @@ Deno.test({
   },
 });
 
-Deno.test({
+Deno.test(inTurn({
   name:
     "a confirmation has the focus before the next key can arrive, and returns it",
   ignore,
@@ -88,75 +92,79 @@ Deno.test({
     assert.equal(focused, "Cancel");
     await isFocused(restart);
   },
-});
+}));
 
-Deno.test({
-  name: "the palette and the shortcuts",
-  ignore,
-}, async (t) => {
-  await using program = new Program();
-  await using visit = await browser.visit(program.address);
-  const { page } = visit;
+Deno.test(
+  inTurn({
+    name: "the palette and the shortcuts",
+    ignore,
+  }),
+  async (t) => {
+    await using program = new Program();
+    await using visit = await browser.visit(program.address);
+    const { page } = visit;
 
-  await t.step("the palette finds actors, states and commands", async () => {
-    program.at("rooms/cellar").send({ type: "press" });
-    await waitForState(page, "rooms/cellar", "on");
-    await search(page, "cellar healthy");
-    const options = page.getByRole("option");
-    await options.filter({ hasText: "rooms/cellar" }).waitFor();
-    await options.nth(1).waitFor({ state: "detached" });
-    await visit.screenshot("palette");
-    await press(page, "Enter");
-    await chartOf(page).getByRole("heading", { name: /cellar$/ }).waitFor();
-
-    await search(page, "dark");
-    await press(page, "Enter");
-    await page.locator("html[data-theme=dark]").waitFor();
-    await search(page, "no such thing");
-    await page.getByText("Nothing matches.").waitFor();
-    await press(page, "Escape");
-    await page.getByRole("dialog").waitFor({ state: "hidden" });
-  });
-
-  await t.step(
-    "the palette finds an actor that restarted while it was open",
-    async () => {
-      await waitForState(page, "rooms/kitchen", "off");
-      await search(page, "rooms");
-      program.at("rooms/kitchen").send({ type: "hit" });
-      await waitForState(page, "rooms/kitchen", "off, has crashed");
-      await page.keyboard.type(" kitchen");
+    await t.step("the palette finds actors, states and commands", async () => {
+      program.at("rooms/cellar").send({ type: "press" });
+      await waitForState(page, "rooms/cellar", "on");
+      await search(page, "cellar healthy");
+      const options = page.getByRole("option");
+      await options.filter({ hasText: "rooms/cellar" }).waitFor();
+      await options.nth(1).waitFor({ state: "detached" });
+      await visit.screenshot("palette");
       await press(page, "Enter");
-      await chartOf(page).getByRole("heading", { name: /kitchen$/ }).waitFor();
-    },
-  );
+      await chartOf(page).getByRole("heading", { name: /cellar$/ }).waitFor();
 
-  await t.step(
-    "single keys are shortcuts, which can be switched off",
-    async () => {
-      await rowOf(page, "lamp").click();
-      const title = chartOf(page).getByRole("heading", { level: 2 });
-      await press(page, "j");
-      await title.filter({ hasText: "radio" }).waitFor();
-      await press(page, "k");
-      await title.filter({ hasText: "lamp" }).waitFor();
-      await press(page, "/");
-      await page.keyboard.type("j");
-      const field = page.getByRole("searchbox", { name: "Filter events" });
-      assert.equal(await field.inputValue(), "j");
-      await press(page, "Escape", "?");
-      const help = page.getByRole("dialog", { name: "Keyboard shortcuts" });
-      await help.waitFor();
-      await visit.screenshot("shortcuts");
-      await help.getByRole("checkbox").uncheck();
-      await press(page, "Escape", "j", "?");
-      await help.waitFor({ state: "hidden" });
-      assert.equal(await title.textContent(), "lamp");
-    },
-  );
-});
+      await search(page, "dark");
+      await press(page, "Enter");
+      await page.locator("html[data-theme=dark]").waitFor();
+      await search(page, "no such thing");
+      await page.getByText("Nothing matches.").waitFor();
+      await press(page, "Escape");
+      await page.getByRole("dialog").waitFor({ state: "hidden" });
+    });
 
-Deno.test({
+    await t.step(
+      "the palette finds an actor that restarted while it was open",
+      async () => {
+        await waitForState(page, "rooms/kitchen", "off");
+        await search(page, "rooms");
+        program.at("rooms/kitchen").send({ type: "hit" });
+        await waitForState(page, "rooms/kitchen", "off, has crashed");
+        await page.keyboard.type(" kitchen");
+        await press(page, "Enter");
+        await chartOf(page).getByRole("heading", { name: /kitchen$/ })
+          .waitFor();
+      },
+    );
+
+    await t.step(
+      "single keys are shortcuts, which can be switched off",
+      async () => {
+        await rowOf(page, "lamp").click();
+        const title = chartOf(page).getByRole("heading", { level: 2 });
+        await press(page, "j");
+        await title.filter({ hasText: "radio" }).waitFor();
+        await press(page, "k");
+        await title.filter({ hasText: "lamp" }).waitFor();
+        await press(page, "/");
+        await page.keyboard.type("j");
+        const field = page.getByRole("searchbox", { name: "Filter events" });
+        assert.equal(await field.inputValue(), "j");
+        await press(page, "Escape", "?");
+        const help = page.getByRole("dialog", { name: "Keyboard shortcuts" });
+        await help.waitFor();
+        await visit.screenshot("shortcuts");
+        await help.getByRole("checkbox").uncheck();
+        await press(page, "Escape", "j", "?");
+        await help.waitFor({ state: "hidden" });
+        assert.equal(await title.textContent(), "lamp");
+      },
+    );
+  },
+);
+
+Deno.test(inTurn({
   name: "all features can be used by touch on a phone",
   ignore,
   fn: async () => {
@@ -183,7 +191,7 @@ Deno.test({
     await page.getByRole("button", { name: "Dark", exact: true }).tap();
     await page.locator("html[data-theme=dark]").waitFor();
   },
-});
+}));
 
 /** The parts of DOM elements in use. Tests have no DOM types. */
 interface FocusPlace {

@@ -6,13 +6,17 @@ import {
 import { root, startInspectedNode, token } from "../support/browser/nodes.ts";
 import { logIn } from "../support/browser/login.ts";
 import { menuOf, rowOf } from "../support/browser/page.ts";
+import { takingTurns } from "../support/soak.ts";
 
 const browser = openBrowser();
 
 /** Errors that Chromium logs for refused requests. */
 const expectedErrors = /status of 4(?:01|29)/;
 
-Deno.test({
+/** The gate has the tests of links, and two of these logins with the form. */
+const inTurn = takingTurns("browser login", 2);
+
+Deno.test(inTurn({
   name: "a user can log in with a password, see the tree, and log out",
   ignore,
   fn: async () => {
@@ -35,9 +39,9 @@ Deno.test({
     await page.reload();
     await title.getByText("Log in to the inspector").waitFor();
   },
-});
+}));
 
-Deno.test({
+Deno.test(inTurn({
   name:
     "a wrong password is refused, and the right one works after several attempts",
   ignore,
@@ -60,7 +64,7 @@ Deno.test({
     await logIn(page, root);
     await page.getByRole("heading", { name: "root" }).waitFor();
   },
-});
+}));
 
 Deno.test({
   name:
@@ -87,7 +91,7 @@ Deno.test({
   },
 });
 
-Deno.test({
+Deno.test(inTurn({
   name: "the token also works in the login form, for one session",
   ignore,
   fn: async () => {
@@ -101,7 +105,7 @@ Deno.test({
     await using other = await browser.visit(shown.address, { expectedErrors });
     await other.page.getByRole("button", { name: "Log in" }).waitFor();
   },
-});
+}));
 
 Deno.test({
   name:
@@ -133,17 +137,20 @@ Deno.test({
   await start.waitFor();
 });
 
-Deno.test({
-  name: "after a login with a token, the form asks for the token",
-  ignore,
-}, async () => {
-  await using shown = await startInspectedNode();
-  await using visit = await browser.visit(shown.loginAddress, {
-    expectedErrors,
-  });
-  const { page } = visit;
-  await menuOf(page).getByText("shown").waitFor();
-  await page.context().clearCookies();
-  await page.reload();
-  await page.locator("input[name=token]:focus").waitFor();
-});
+Deno.test(
+  inTurn({
+    name: "after a login with a token, the form asks for the token",
+    ignore,
+  }),
+  async () => {
+    await using shown = await startInspectedNode();
+    await using visit = await browser.visit(shown.loginAddress, {
+      expectedErrors,
+    });
+    const { page } = visit;
+    await menuOf(page).getByText("shown").waitFor();
+    await page.context().clearCookies();
+    await page.reload();
+    await page.locator("input[name=token]:focus").waitFor();
+  },
+);

@@ -6,6 +6,7 @@ import {
 } from "../support/browser/browser.ts";
 import { chartOf, openPart, search } from "../support/browser/page.ts";
 import { TestOverlay } from "../support/browser/overlay.ts";
+import { takingTurns } from "../support/soak.ts";
 
 const browser = openBrowser();
 
@@ -14,7 +15,10 @@ const memberCount = 5_000;
 /** Limit for the elements on the page. One row for each member would exceed it many times. */
 const elementsMax = 3_000;
 
-Deno.test({
+/** The gate has the list or the ring. */
+const inTurn = takingTurns("browser many members", 2);
+
+Deno.test(inTurn({
   name:
     "5,000 members can be searched, scrolled and selected while they change",
   ignore,
@@ -52,9 +56,9 @@ Deno.test({
     overlay.sendToMembers("alive", 1, 1_201);
     await chartOf(page).getByText("reachable").first().waitFor();
   },
-});
+}));
 
-Deno.test({
+Deno.test(inTurn({
   name: "5,000 members are drawn as arcs, and each can be found by name",
   ignore,
   fn: async () => {
@@ -75,7 +79,7 @@ Deno.test({
     await members.getByRole("button", { name: "member4321" }).click();
     await page.waitForURL(/member4321$/);
   },
-});
+}));
 
 function headingOf(page: Page, name: string) {
   return chartOf(page).getByRole("heading", { name: new RegExp(`${name}$`) });

@@ -15,6 +15,7 @@ import {
   waitForNotification,
 } from "../support/browser/page.ts";
 import { freePort } from "../support/free_port.ts";
+import { takingTurns } from "../support/soak.ts";
 
 const browser = openBrowser();
 
@@ -45,7 +46,10 @@ async function startProxy(portFor: (path: string) => number) {
   };
 }
 
-Deno.test({
+/** The gate has one of these mistakes. */
+const inTurn = takingTurns("browser proxy", 3);
+
+Deno.test(inTurn({
   name: "behind a proxy, an address without its last slash gets an explanation",
   ignore,
   fn: async () => {
@@ -60,9 +64,9 @@ Deno.test({
     await waitForConnectionState(page, "live");
     assert(!await advice.isVisible());
   },
-});
+}));
 
-Deno.test({
+Deno.test(inTurn({
   name: "a login or a selection that reaches another node gets an explanation",
   ignore,
   fn: async () => {
@@ -96,9 +100,9 @@ Deno.test({
     await page.getByRole("button", { name: "Log in" }).waitFor();
     assert(!await page.getByText("The login succeeded").isVisible());
   },
-});
+}));
 
-Deno.test({
+Deno.test(inTurn({
   name: "a restart right after a login isn't blamed on a load balancer",
   ignore,
   fn: async () => {
@@ -112,4 +116,4 @@ Deno.test({
     await page.getByRole("button", { name: "Log in" }).waitFor();
     assert(!await page.getByText("The login succeeded").isVisible());
   },
-});
+}));

@@ -27,6 +27,7 @@ import {
   waitForRows,
 } from "../support/browser/recent.ts";
 import { eventually } from "../support/eventually.ts";
+import { takingTurns } from "../support/soak.ts";
 
 const browser = openBrowser();
 
@@ -63,6 +64,9 @@ const lamp = createMachine({
 });
 
 const markup = "<b>u&1#</b>";
+
+/** The gate has the view, and one of these further places of events. */
+const inTurn = takingTurns("browser recent", 2);
 
 Deno.test({ name: "the view of recent events", ignore }, async (test) => {
   const cluster = clusterSettings();
@@ -206,7 +210,7 @@ Deno.test({ name: "the view of recent events", ignore }, async (test) => {
 });
 
 Deno.test(
-  { name: "the events of one actor, with recent events off", ignore },
+  inTurn({ name: "the events of one actor, with recent events off", ignore }),
   async (test) => {
     const cluster = clusterSettings();
     await using shown = await startInspectedNode(cluster);
@@ -293,73 +297,81 @@ const line = createMachine(
   { guards: { isBroken: () => false } },
 );
 
-Deno.test({ name: "the details of a recent event", ignore }, async (test) => {
-  await using shown = await startInspectedNode({
-    ...clusterSettings(),
-    recent_events: true,
-  });
-  const actor = shown.node.spawn("line", line);
-  shown.node.spawn("lamp", lamp).send({ type: "dusk" });
-  await using visit = await browser.visit(`${shown.loginAddress}&view=recent`);
-  const { page } = visit, view = recentOf(page);
-
-  await test.step("the page says how to turn them on, and does it", async () => {
-    await view.getByRole("button", { name: /dusk/ }).click();
-    await detailOf(page).getByText("recent_details: true").waitFor();
-    await visit.screenshot("recent-without-details");
-    const button = view.getByRole("button", { name: "Keep details" });
-    await button.click();
-    await button.waitFor({ state: "detached" });
-    await actor.ask({ type: "run", id: "TX417" }, patiently);
-  });
-
-  await test.step("a search without a match says why, or shows another letter case", async () => {
-    await view.getByRole("searchbox").fill("TX4");
-    await view.getByText("finds whole words").waitFor();
-    await view.getByRole("searchbox").fill("tx417");
-    await view.getByText("another letter case").waitFor();
-    await waitForRows(view, [
-      'line on shown run {"id":"TX417"} idle → s7',
-      "line on shown press sent to lamp",
-    ]);
-  });
-
-  await test.step("a click lists changes and sends, and brings the way into view", async () => {
-    await view.locator(".recent-row").first().click();
-    await detailOf(page).waitFor();
-    await using phone = await browser.visit(page.url(), {
-      device: "phone",
-      theme: "dark",
-      expectedErrors: /401/,
+Deno.test(
+  inTurn({ name: "the details of a recent event", ignore }),
+  async (test) => {
+    await using shown = await startInspectedNode({
+      ...clusterSettings(),
+      recent_events: true,
     });
-    await logIn(phone.page, reader);
-    for (
-      const [device, each] of [["desktop", visit], ["phone", phone]] as const
-    ) {
-      const detail = detailOf(each.page);
-      const lines =
-        (await detail.getByRole("list", { name: "Details" }).innerText()).split(
-          "\n",
-        );
-      assert.deepEqual(lines.slice(1), [
-        "false: isBroken",
-        `changed: owner: "nobody" → "${markup}"`,
-        "sent: press to lamp",
+    const actor = shown.node.spawn("line", line);
+    shown.node.spawn("lamp", lamp).send({ type: "dusk" });
+    await using visit = await browser.visit(
+      `${shown.loginAddress}&view=recent`,
+    );
+    const { page } = visit, view = recentOf(page);
+
+    await test.step("the page says how to turn them on, and does it", async () => {
+      await view.getByRole("button", { name: /dusk/ }).click();
+      await detailOf(page).getByText("recent_details: true").waitFor();
+      await visit.screenshot("recent-without-details");
+      const button = view.getByRole("button", { name: "Keep details" });
+      await button.click();
+      await button.waitFor({ state: "detached" });
+      await actor.ask({ type: "run", id: "TX417" }, patiently);
+    });
+
+    await test.step("a search without a match says why, or shows another letter case", async () => {
+      await view.getByRole("searchbox").fill("TX4");
+      await view.getByText("finds whole words").waitFor();
+      await view.getByRole("searchbox").fill("tx417");
+      await view.getByText("another letter case").waitFor();
+      await waitForRows(view, [
+        'line on shown run {"id":"TX417"} idle → s7',
+        "line on shown press sent to lamp",
       ]);
-      await detail.locator(".chart-label.skipped").waitFor();
-      await eventually(async () => {
-        const pane = (await detail.locator(".chart").boundingBox())!;
-        const labels = await detail.locator(".chart-label:is(.taken, .skipped)")
-          .all();
-        assert.equal(labels.length, 8);
-        for (const label of labels) {
-          const { y, height } = (await label.boundingBox())!;
-          assert(y >= pane.y && y + height <= pane.y + pane.height);
-        }
+    });
+
+    await test.step("a click lists changes and sends, and brings the way into view", async () => {
+      await view.locator(".recent-row").first().click();
+      await detailOf(page).waitFor();
+      await using phone = await browser.visit(page.url(), {
+        device: "phone",
+        theme: "dark",
+        expectedErrors: /401/,
       });
-      assert.equal(await overflowPx(each.page), 0);
-      assert.deepEqual(await violations(each.page, device), []);
-      await each.screenshot(`recent-details-${device}`);
-    }
-  });
-});
+      await logIn(phone.page, reader);
+      for (
+        const [device, each] of [["desktop", visit], ["phone", phone]] as const
+      ) {
+        const detail = detailOf(each.page);
+        const lines =
+          (await detail.getByRole("list", { name: "Details" }).innerText())
+            .split(
+              "\n",
+            );
+        assert.deepEqual(lines.slice(1), [
+          "false: isBroken",
+          `changed: owner: "nobody" → "${markup}"`,
+          "sent: press to lamp",
+        ]);
+        await detail.locator(".chart-label.skipped").waitFor();
+        await eventually(async () => {
+          const pane = (await detail.locator(".chart").boundingBox())!;
+          const labels = await detail.locator(
+            ".chart-label:is(.taken, .skipped)",
+          )
+            .all();
+          assert.equal(labels.length, 8);
+          for (const label of labels) {
+            const { y, height } = (await label.boundingBox())!;
+            assert(y >= pane.y && y + height <= pane.y + pane.height);
+          }
+        });
+        assert.equal(await overflowPx(each.page), 0);
+        assert.deepEqual(await violations(each.page, device), []);
+        await each.screenshot(`recent-details-${device}`);
+      }
+    });
+  },
+);

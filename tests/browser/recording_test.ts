@@ -21,6 +21,7 @@ import {
 } from "../support/browser/page.ts";
 import { Program } from "../support/browser/program.ts";
 import { eventually } from "../support/eventually.ts";
+import { takingTurns } from "../support/soak.ts";
 
 const browser = openBrowser();
 
@@ -28,6 +29,9 @@ const sliderOf = (page: Page) =>
   page.getByRole("slider", { name: "Shown moment" });
 const crashesOf = (page: Page) =>
   page.getByRole("button", { name: /^Crash at .*the bulb broke/ });
+
+/** The gate has the first test, and one of these further uses of a recording. */
+const inTurn = takingTurns("browser recording", 4);
 
 Deno.test({
   name:
@@ -91,7 +95,7 @@ Deno.test({
   },
 });
 
-Deno.test({
+Deno.test(inTurn({
   name:
     "a crash that nobody watched is shown with the state before it and the action that threw",
   ignore,
@@ -111,9 +115,9 @@ Deno.test({
     await page.keyboard.press("l");
     await page.getByRole("button", { name: "Live", pressed: true }).waitFor();
   },
-});
+}));
 
-Deno.test({
+Deno.test(inTurn({
   name:
     "the time bar can be dragged and moved by keys, and the page shows later changes when it is live again",
   ignore,
@@ -152,79 +156,84 @@ Deno.test({
     await waitForState(page, "rooms/cellar", "on");
     await waitForState(page, "lamp", "on");
   },
-});
+}));
 
-Deno.test({
-  name: "files that a viewer opens",
-  ignore,
-}, async (t) => {
-  await using program = new Program();
-  await using visit = await browser.visit(program.address);
-  const { page } = visit;
+Deno.test(
+  inTurn({
+    name: "files that a viewer opens",
+    ignore,
+  }),
+  async (t) => {
+    await using program = new Program();
+    await using visit = await browser.visit(program.address);
+    const { page } = visit;
 
-  await t.step(
-    "a file that isn't a recording is refused with a reason, and the page stays live",
-    async () => {
-      for (
-        const text of [
-          "",
-          "{}",
-          "<html>",
-          '{"rookery":"recording","version":99}',
-        ]
-      ) {
-        await page.getByLabel("Open a recording").setInputFiles({
-          name: "rubbish.json",
-          mimeType: "application/json",
-          buffer: Buffer.from(text),
-        });
-        await waitForNotification(page, /^Cannot open rubbish\.json\. \w.*/);
-      }
-      await waitForConnectionState(page, "live");
-      program.at("lamp").send({ type: "press" });
-      await waitForState(page, "lamp", "on");
-    },
-  );
+    await t.step(
+      "a file that isn't a recording is refused with a reason, and the page stays live",
+      async () => {
+        for (
+          const text of [
+            "",
+            "{}",
+            "<html>",
+            '{"rookery":"recording","version":99}',
+          ]
+        ) {
+          await page.getByLabel("Open a recording").setInputFiles({
+            name: "rubbish.json",
+            mimeType: "application/json",
+            buffer: Buffer.from(text),
+          });
+          await waitForNotification(page, /^Cannot open rubbish\.json\. \w.*/);
+        }
+        await waitForConnectionState(page, "live");
+        program.at("lamp").send({ type: "press" });
+        await waitForState(page, "lamp", "on");
+      },
+    );
 
-  await t.step(
-    "the recording of a test shows its crash, and the context after each event",
-    async () => {
-      const till = createActor(createMachine({
-        id: "till",
-        context: { cents: 0 },
-        on: {
-          add: {
-            actions: assign({ cents: ({ context }) => context.cents + 70 }),
+    await t.step(
+      "the recording of a test shows its crash, and the context after each event",
+      async () => {
+        const till = createActor(createMachine({
+          id: "till",
+          context: { cents: 0 },
+          on: {
+            add: {
+              actions: assign({ cents: ({ context }) => context.cents + 70 }),
+            },
+            close: { actions: () => assert.fail("the drawer is stuck") },
           },
-          close: { actions: () => assert.fail("the drawer is stuck") },
-        },
-      })).start();
-      till.subscribe({ error: () => {} });
-      using recorder = record(till);
-      for (const type of ["add", "add", "close"]) till.send({ type });
+        })).start();
+        till.subscribe({ error: () => {} });
+        using recorder = record(till);
+        for (const type of ["add", "add", "close"]) till.send({ type });
 
-      await selectActor(page, "lamp");
-      await panelOf(page).getByText("presses").waitFor();
-      await page.getByLabel("Open a recording").setInputFiles({
-        name: "till.rookery.json",
-        mimeType: "application/json",
-        buffer: Buffer.from(recorder.text()),
-      });
-      await waitForConnectionState(page, "file");
-      await page.getByRole("button", { name: /^Crash at/ }).click();
-      await panelOf(page).getByRole("heading", { name: "the drawer is stuck" })
-        .waitFor();
-      await chartShown(page);
-      await visit.screenshot("test-recording");
-      await page.keyboard.press(",");
-      await page.keyboard.press(",");
-      await panelOf(page).getByRole("region", { name: /^Context/ })
-        .filter({ hasText: "70", hasNotText: "140" }).waitFor();
-    },
-  );
-});
+        await selectActor(page, "lamp");
+        await panelOf(page).getByText("presses").waitFor();
+        await page.getByLabel("Open a recording").setInputFiles({
+          name: "till.rookery.json",
+          mimeType: "application/json",
+          buffer: Buffer.from(recorder.text()),
+        });
+        await waitForConnectionState(page, "file");
+        await page.getByRole("button", { name: /^Crash at/ }).click();
+        await panelOf(page).getByRole("heading", {
+          name: "the drawer is stuck",
+        })
+          .waitFor();
+        await chartShown(page);
+        await visit.screenshot("test-recording");
+        await page.keyboard.press(",");
+        await page.keyboard.press(",");
+        await panelOf(page).getByRole("region", { name: /^Context/ })
+          .filter({ hasText: "70", hasNotText: "140" }).waitFor();
+      },
+    );
+  },
+);
 
-Deno.test({
+Deno.test(inTurn({
   name:
     "a crash stays open when it is the last thing recorded, and when its event arrives later",
   ignore,
@@ -282,4 +291,4 @@ Deno.test({
     await panelOf(page).locator(".event").getByText("shake").waitFor();
     assert(await card.isVisible());
   },
-});
+}));

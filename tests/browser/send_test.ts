@@ -21,6 +21,7 @@ import {
   waitForNotification,
 } from "../support/browser/page.ts";
 import { someOf } from "../support/sim_scenario.ts";
+import { takingTurns } from "../support/soak.ts";
 
 const browser = openBrowser();
 
@@ -90,6 +91,9 @@ async function openForm(page: Page, type: string) {
   return { form, send, preview: form.getByRole("region", { name: "Preview" }) };
 }
 
+/** The gate has the schema, the read access, and one of these other forms. */
+const inTurn = takingTurns("browser send", 3);
+
 for (const kind of someOf("schemas", ["spawned", "durable"])) {
   Deno.test({
     name:
@@ -138,7 +142,7 @@ for (const kind of someOf("schemas", ["spawned", "durable"])) {
   });
 }
 
-Deno.test({
+Deno.test(inTurn({
   name: "without a schema, the form has the nested fields of the last event",
   ignore,
   fn: async () => {
@@ -162,9 +166,9 @@ Deno.test({
     );
     assert.deepEqual(context, { payment });
   },
-});
+}));
 
-Deno.test({
+Deno.test(inTurn({
   name:
     "a request is answered only when it is sent, and doesn't crash the actor",
   ignore,
@@ -188,9 +192,9 @@ Deno.test({
     const crashes = shown.events.filter(({ type }) => type === "actor_crashed");
     assert.deepEqual(crashes, []);
   },
-});
+}));
 
-Deno.test({
+Deno.test(inTurn({
   name: "an open form doesn't move to another actor",
   ignore,
   fn: async () => {
@@ -204,7 +208,7 @@ Deno.test({
     await selectActor(visit.page, "actors/other");
     assert.equal(await form.count(), 0);
   },
-});
+}));
 
 Deno.test("a user with read access can't send events to durable actors", async () => {
   const store = new MemoryStore();

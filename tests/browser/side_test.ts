@@ -20,10 +20,14 @@ import {
   sideOf,
   waitForBoxes,
 } from "../support/browser/page.ts";
+import { takingTurns } from "../support/soak.ts";
 
 const browser = openBrowser();
 
-Deno.test({
+/** The gate has one of these two nodes. */
+const inTurn = takingTurns("browser side", 2);
+
+Deno.test(inTurn({
   name: "a node without actors of its own keeps those of its cluster in sight",
   ignore,
   fn: async () => {
@@ -46,9 +50,9 @@ Deno.test({
     await side.getByText("room", { exact: true }).waitFor();
     await visit.screenshot("onlooker");
   },
-});
+}));
 
-Deno.test({
+Deno.test(inTurn({
   name:
     "a long Infrastructure shows all branches of the root, and opens those that matter",
   ignore,
@@ -69,4 +73,4 @@ Deno.test({
     await selectActor(page, "identity");
     assert(await rowOf(page, "http/server").isVisible(), "it stays open");
   },
-});
+}));

@@ -3,12 +3,14 @@ import { execFileSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { launchChromium } from "../support/browser/browser.ts";
 import { nginxBlockIn, startNginx } from "../support/browser/nginx.ts";
+import { replicated } from "../support/browser/replicas.ts";
 import { slowLinkTo } from "../support/browser/slow_link.ts";
 import { bundled } from "../support/bundled.ts";
 import { eventually } from "../support/eventually.ts";
 import { freePort } from "../support/free_port.ts";
 import { needs } from "../support/needs.ts";
 import { someOf } from "../support/sim_scenario.ts";
+import { inSoak } from "../support/soak.ts";
 
 const pathOf = (path: string): string =>
   fileURLToPath(new URL(path, import.meta.url));
@@ -81,61 +83,64 @@ async function startSite(made: AsyncDisposableStack) {
   return { folder, front, replicas, start };
 }
 
-Deno.test({
-  name:
-    "at 400 kbit/s, tabs edit boards of 700 kB through a new token and a rolling restart, and each edit counts once",
-  ignore: needs("chromium", "nginx"),
-}, async () => {
-  await using made = new AsyncDisposableStack();
-  const { folder, front, replicas, start } = await startSite(made);
-  for (const n of "12") Deno.writeTextFileSync(`${folder}/token${n}`, "");
-  const context = await made.use(await launchChromium()).newContext();
-  context.setDefaultTimeout(120_000);
-  const transports = someOf("slow board", ["socket", "batches"]);
-  const tabs = await Promise.all(transports.map(async (key) => {
-    const link = made.use(await slowLinkTo(front, 400)),
-      page = await context.newPage(),
-      sockets: unknown[] = [];
-    page.on("websocket", (socket) => sockets.push(socket));
-    await page.goto(`http://127.0.0.1:${link.port}/?${key}`);
-    return { key, page, sockets };
-  }));
-  /** Waits until each tab shows eight edits from after this moment. */
-  const edited = () =>
-    Promise.all(tabs.map(async ({ page }) => {
-      const count = await page.evaluate("calls.length + 8");
-      await page.waitForFunction(
-        `failures.length || board.getSnapshot()?.edits.length >= ${count}`,
-        undefined,
-        { polling: 100 },
+Deno.test(
+  inSoak({
+    name:
+      "at 400 kbit/s, tabs edit boards of 700 kB through a new token and a rolling restart, and each edit counts once",
+    ignore: needs("chromium", "nginx"),
+  }, replicated.includes("slow board")),
+  async () => {
+    await using made = new AsyncDisposableStack();
+    const { folder, front, replicas, start } = await startSite(made);
+    for (const n of "12") Deno.writeTextFileSync(`${folder}/token${n}`, "");
+    const context = await made.use(await launchChromium()).newContext();
+    context.setDefaultTimeout(120_000);
+    const transports = someOf("slow board", ["socket", "batches"]);
+    const tabs = await Promise.all(transports.map(async (key) => {
+      const link = made.use(await slowLinkTo(front, 400)),
+        page = await context.newPage(),
+        sockets: unknown[] = [];
+      page.on("websocket", (socket) => sockets.push(socket));
+      await page.goto(`http://127.0.0.1:${link.port}/?${key}`);
+      return { key, page, sockets };
+    }));
+    /** Waits until each tab shows eight edits from after this moment. */
+    const edited = () =>
+      Promise.all(tabs.map(async ({ page }) => {
+        const count = await page.evaluate("calls.length + 8");
+        await page.waitForFunction(
+          `failures.length || board.getSnapshot()?.edits.length >= ${count}`,
+          undefined,
+          { polling: 100 },
+        );
+        assert.deepEqual(await page.evaluate("failures"), []);
+      }));
+    await edited();
+
+    for (const { page } of tabs) await page.evaluate(`token = "2"`);
+    await edited();
+    Deno.removeSync(`${folder}/token1`);
+    await edited();
+
+    for (const [at, replica] of replicas.entries()) {
+      replica.kill("SIGTERM");
+      assert.equal((await replica.status).code, 0);
+      await start(at);
+      await edited();
+    }
+
+    for (const { key, page, sockets } of tabs) {
+      const length: number = await page.evaluate(
+        "clearInterval(editing), Promise.all(calls).then(() => calls.length)",
       );
       assert.deepEqual(await page.evaluate("failures"), []);
-    }));
-  await edited();
-
-  for (const { page } of tabs) await page.evaluate(`token = "2"`);
-  await edited();
-  Deno.removeSync(`${folder}/token1`);
-  await edited();
-
-  for (const [at, replica] of replicas.entries()) {
-    replica.kill("SIGTERM");
-    assert.equal((await replica.status).code, 0);
-    await start(at);
-    await edited();
-  }
-
-  for (const { key, page, sockets } of tabs) {
-    const length: number = await page.evaluate(
-      "clearInterval(editing), Promise.all(calls).then(() => calls.length)",
-    );
-    assert.deepEqual(await page.evaluate("failures"), []);
-    await eventually(async () =>
-      assert.deepEqual(
-        await page.evaluate("board.getSnapshot().edits"),
-        Array.from({ length }, (_, at) => at + 1),
-      )
-    );
-    assert.equal(sockets.length > 1, key === "socket");
-  }
-});
+      await eventually(async () =>
+        assert.deepEqual(
+          await page.evaluate("board.getSnapshot().edits"),
+          Array.from({ length }, (_, at) => at + 1),
+        )
+      );
+      assert.equal(sockets.length > 1, key === "socket");
+    }
+  },
+);

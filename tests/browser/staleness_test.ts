@@ -26,6 +26,7 @@ import {
 import { Program } from "../support/browser/program.ts";
 import { eventually } from "../support/eventually.ts";
 import { freePort } from "../support/free_port.ts";
+import { takingTurns } from "../support/soak.ts";
 
 const browser = openBrowser();
 
@@ -57,7 +58,10 @@ function waitUntilDrawn(page: Page, state: string): Promise<void> {
     .waitFor({ state: "attached" });
 }
 
-Deno.test({
+/** The gate has two of these ways to become outdated. */
+const inTurn = takingTurns("browser staleness", 3);
+
+Deno.test(inTurn({
   name:
     "after a restart with new code, the page draws the new chart of each kind of actor",
   ignore,
@@ -94,9 +98,9 @@ Deno.test({
       await page.unrouteAll();
     }
   },
-});
+}));
 
-Deno.test({
+Deno.test(inTurn({
   name:
     "a recent event of another node has the chart of the code that the node runs now",
   ignore,
@@ -122,7 +126,7 @@ Deno.test({
       await page.mouse.move(0, 0);
     }
   },
-});
+}));
 
 function silenceNotice(page: Page, node: string) {
   return page.getByRole("status").filter({
@@ -130,7 +134,7 @@ function silenceNotice(page: Page, node: string) {
   });
 }
 
-Deno.test({
+Deno.test(inTurn({
   name: "each view says that its node is silent, until the node goes on",
   ignore,
   fn: async () => {
@@ -167,9 +171,9 @@ Deno.test({
     await notice.waitFor({ state: "detached" });
     await page.getByRole("button", { name: "Live", exact: true }).waitFor();
   },
-});
+}));
 
-Deno.test({
+Deno.test(inTurn({
   name:
     "the page says that another node is silent, while its own server responds",
   ignore,
@@ -197,9 +201,9 @@ Deno.test({
     }
     await page.locator(".lost-notice").waitFor({ state: "detached" });
   },
-});
+}));
 
-Deno.test({
+Deno.test(inTurn({
   name: "an idle program, which sends no frames, isn't called silent",
   ignore,
   fn: async () => {
@@ -223,9 +227,9 @@ Deno.test({
     await page.route("**/about", (route) => route.fulfill({ status: 401 }));
     await staysLive(401);
   },
-});
+}));
 
-Deno.test({
+Deno.test(inTurn({
   name: "a state's box has its new colour as soon as its name has",
   ignore,
   fn: async () => {
@@ -247,4 +251,4 @@ Deno.test({
     assert.notEqual(before, active);
     assert.equal(after, active);
   },
-});
+}));

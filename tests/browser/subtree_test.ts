@@ -44,6 +44,7 @@ import {
 } from "../support/browser/subtree.ts";
 import { eventually } from "../support/eventually.ts";
 import { someOf } from "../support/sim_scenario.ts";
+import { takingTurns } from "../support/soak.ts";
 
 const browser = openBrowser();
 
@@ -60,6 +61,9 @@ const arrowsOf = (page: Page) =>
   page.evaluate<string[]>(
     `[...document.querySelectorAll(".subtree-arrow")].map(({ dataset }) => dataset.from + " " + dataset.to).sort()`,
   );
+
+/** The gate has the first test, and one of these further trees. */
+const inTurn = takingTurns("browser subtree", 4);
 
 Deno.test({
   name: "the drawing agrees with the node's tree",
@@ -232,157 +236,182 @@ Deno.test({
   });
 });
 
-Deno.test({
-  name: "a fold's counts lead to their actors, in dark mode on a phone",
-  ignore,
-}, async () => {
-  await using shown = await startInspectedNode({ allow_chaos: true });
-  const at = actorsOf(shown.node);
-  shown.node.spawn(
-    "shop",
-    supervisor({
-      id: "shop",
-      strategy: "one_for_one",
-      children: [{ id: "carts", logic: crowd }, { id: "till", logic: worker }],
-    }),
-  );
-  const carts = at("actors/shop/carts");
-  const tell = (id: string, type: string) =>
-    carts.send({ type: "pool.send", id, event: { type } });
-  for (let i = 0; i < 60; i++) carts.send({ type: "pool.start", id: `c${i}` });
-  await using visit = await browser.visit(
-    `${shown.loginAddress}#path=actors/shop`,
-    { theme: "dark", device: "phone" },
-  );
-  const { page } = visit;
-  const names = () =>
-    eachCard<string>(page, `card.querySelector("b").textContent`);
-  await waitUntilEqual(page, names, () => ["shop", "carts", "60 idle", "till"]);
-  const till = (await placesOf(page)).at(-1);
-  tell("c7", "jam");
-  await waitUntilEqual(
-    page,
-    names,
-    () => ["shop", "carts", "59 idle", "1 stuck", "c7", "till"],
-  );
-  tell("c9", "boom");
-  await cardOf(page, "actors/shop/carts/c9").waitFor();
-  assert.equal((await placesOf(page)).at(-1), till);
-  assert.deepEqual(await violations(page, "fold"), []);
-  assert.equal(await overflowPx(page), 0);
+Deno.test(
+  inTurn({
+    name: "a fold's counts lead to their actors, in dark mode on a phone",
+    ignore,
+  }),
+  async () => {
+    await using shown = await startInspectedNode({ allow_chaos: true });
+    const at = actorsOf(shown.node);
+    shown.node.spawn(
+      "shop",
+      supervisor({
+        id: "shop",
+        strategy: "one_for_one",
+        children: [
+          { id: "carts", logic: crowd },
+          { id: "till", logic: worker },
+        ],
+      }),
+    );
+    const carts = at("actors/shop/carts");
+    const tell = (id: string, type: string) =>
+      carts.send({ type: "pool.send", id, event: { type } });
+    for (let i = 0; i < 60; i++) {
+      carts.send({ type: "pool.start", id: `c${i}` });
+    }
+    await using visit = await browser.visit(
+      `${shown.loginAddress}#path=actors/shop`,
+      { theme: "dark", device: "phone" },
+    );
+    const { page } = visit;
+    const names = () =>
+      eachCard<string>(page, `card.querySelector("b").textContent`);
+    await waitUntilEqual(
+      page,
+      names,
+      () => ["shop", "carts", "60 idle", "till"],
+    );
+    const till = (await placesOf(page)).at(-1);
+    tell("c7", "jam");
+    await waitUntilEqual(
+      page,
+      names,
+      () => ["shop", "carts", "59 idle", "1 stuck", "c7", "till"],
+    );
+    tell("c9", "boom");
+    await cardOf(page, "actors/shop/carts/c9").waitFor();
+    assert.equal((await placesOf(page)).at(-1), till);
+    assert.deepEqual(await violations(page, "fold"), []);
+    assert.equal(await overflowPx(page), 0);
 
-  await page.getByRole("treeitem", { name: /^59 idle/ }).click();
-  const list = page.getByRole("region", { name: "Folded actors" });
-  await list.getByRole("button", { name: /^Show more/ }).click();
-  await visit.screenshot("subtree-fold");
-  await list.getByRole("button", { name: /^c59/ }).click();
-  await chartOf(page).getByRole("heading", { name: /c59$/ }).waitFor();
-});
+    await page.getByRole("treeitem", { name: /^59 idle/ }).click();
+    const list = page.getByRole("region", { name: "Folded actors" });
+    await list.getByRole("button", { name: /^Show more/ }).click();
+    await visit.screenshot("subtree-fold");
+    await list.getByRole("button", { name: /^c59/ }).click();
+    await chartOf(page).getByRole("heading", { name: /c59$/ }).waitFor();
+  },
+);
 
-Deno.test({
-  name:
-    "the card of a type in memory shows that one of its keys has crashed, also in a fold",
-  ignore,
-}, async () => {
-  await using shown = await startInspectedNode();
-  shown.node.host("room", worker, { store: false });
-  await assert.rejects(
-    shown.node.actor("room", "1").ask({ type: "boom" }, patiently),
-  );
-  await using visit = await browser.visit(`${shown.loginAddress}#path=actors`);
-  await cardOf(visit.page, "actors/room").locator(".tally.died").waitFor();
-  await visit.page.getByRole("treeitem", { name: /hosted type.*1 crashed/ })
-    .waitFor();
-  await visit.screenshot("subtree-type");
-  for (let at = 0; at < 30; at++) shown.node.spawn(`worker-${at}`, worker);
-  await visit.page.locator(".subtree-card.kind-count").first().waitFor();
-  assert.equal(await cardOf(visit.page, "actors/room").count(), 1);
-});
+Deno.test(
+  inTurn({
+    name:
+      "the card of a type in memory shows that one of its keys has crashed, also in a fold",
+    ignore,
+  }),
+  async () => {
+    await using shown = await startInspectedNode();
+    shown.node.host("room", worker, { store: false });
+    await assert.rejects(
+      shown.node.actor("room", "1").ask({ type: "boom" }, patiently),
+    );
+    await using visit = await browser.visit(
+      `${shown.loginAddress}#path=actors`,
+    );
+    await cardOf(visit.page, "actors/room").locator(".tally.died").waitFor();
+    await visit.page.getByRole("treeitem", { name: /hosted type.*1 crashed/ })
+      .waitFor();
+    await visit.screenshot("subtree-type");
+    for (let at = 0; at < 30; at++) shown.node.spawn(`worker-${at}`, worker);
+    await visit.page.locator(".subtree-card.kind-count").first().waitFor();
+    assert.equal(await cardOf(visit.page, "actors/room").count(), 1);
+  },
+);
 
-Deno.test({
-  name:
-    "a reader sees the tree of another node and of an earlier release's recording, and can crash nothing",
-  ignore,
-}, async () => {
-  const together = { ...clusterSettings(), allow_chaos: true };
-  const name = "west@127.0.0.1";
-  await using shown = await startInspectedNode(together);
-  await using west = await startInspectedNode({ ...together, name });
-  const at = actorsOf(west.node), top = "actors/desk";
-  west.node.spawn("desk", team("rest_for_one"));
-  await shown.node.connect(name);
-  await using visit = await browser.visit(
-    `${shown.address}#node=${name}&path=${top}`,
-    { expectedErrors: /status of 401/ },
-  );
-  const { page } = visit;
-  await logIn(page, reader);
-  await waitUntilEqual(page, () => drawnTree(page), () => realTree(at(top)));
-  await eventually(async () => {
-    at(`${top}/a`).send({ type: "tell", to: `${top}/c`, what: "ping" });
-    assert.deepEqual(await arrowsOf(page), [`${top}/a ${top}/c`]);
-  });
-  assert.equal(await page.locator(".subtree-crash").count(), 0);
+Deno.test(
+  inTurn({
+    name:
+      "a reader sees the tree of another node and of an earlier release's recording, and can crash nothing",
+    ignore,
+  }),
+  async () => {
+    const together = { ...clusterSettings(), allow_chaos: true };
+    const name = "west@127.0.0.1";
+    await using shown = await startInspectedNode(together);
+    await using west = await startInspectedNode({ ...together, name });
+    const at = actorsOf(west.node), top = "actors/desk";
+    west.node.spawn("desk", team("rest_for_one"));
+    await shown.node.connect(name);
+    await using visit = await browser.visit(
+      `${shown.address}#node=${name}&path=${top}`,
+      { expectedErrors: /status of 401/ },
+    );
+    const { page } = visit;
+    await logIn(page, reader);
+    await waitUntilEqual(page, () => drawnTree(page), () => realTree(at(top)));
+    await eventually(async () => {
+      at(`${top}/a`).send({ type: "tell", to: `${top}/c`, what: "ping" });
+      assert.deepEqual(await arrowsOf(page), [`${top}/a ${top}/c`]);
+    });
+    assert.equal(await page.locator(".subtree-crash").count(), 0);
 
-  using recorder = record(west.node);
-  at(`${top}/b`).send({ type: "boom" });
-  // Earlier releases have neither of these fields.
-  const text = JSON.stringify(
-    JSON.parse(recorder.text()),
-    (key, value) => ["strategy", "messages"].includes(key) ? undefined : value,
-  );
+    using recorder = record(west.node);
+    at(`${top}/b`).send({ type: "boom" });
+    // Earlier releases have neither of these fields.
+    const text = JSON.stringify(
+      JSON.parse(recorder.text()),
+      (key, value) =>
+        ["strategy", "messages"].includes(key) ? undefined : value,
+    );
 
-  await page.getByLabel("Open a recording").setInputFiles({
-    name: "old.json",
-    mimeType: "application/json",
-    buffer: Buffer.from(text),
-  });
-  await page.locator(".link-file").waitFor();
-  await selectActor(page, top);
-  await waitUntilEqual(
-    page,
-    () => drawnMarks(page, top),
-    () => ({ b: "crashed", c: "restarted" }),
-  );
-  assert.equal((await drawnTree(page))[0], `1 ${top} supervising`);
-  await visit.screenshot("subtree-recording");
-});
+    await page.getByLabel("Open a recording").setInputFiles({
+      name: "old.json",
+      mimeType: "application/json",
+      buffer: Buffer.from(text),
+    });
+    await page.locator(".link-file").waitFor();
+    await selectActor(page, top);
+    await waitUntilEqual(
+      page,
+      () => drawnMarks(page, top),
+      () => ({ b: "crashed", c: "restarted" }),
+    );
+    assert.equal((await drawnTree(page))[0], `1 ${top} supervising`);
+    await visit.screenshot("subtree-recording");
+  },
+);
 
-Deno.test({
-  name:
-    "the demo's whole tree is one click away and fits a laptop, and a crash takes two more",
-  ignore,
-}, async () => {
-  await using shown = await startInspectedDemo();
-  await using visit = await browser.visit(shown.loginAddress);
-  const { page } = visit, town = "overlays/town";
-  await resize(page, 1_366, 768);
-  await sideOf(page).getByRole("button", { name: "Supervision tree" }).click();
-  await cardOf(page, "actors/order").getByText(/^\d+ actors$/).waitFor();
-  const hidden = await page.evaluate(
-    `(({ scrollWidth, clientWidth, scrollHeight, clientHeight }) => [scrollWidth - clientWidth, scrollHeight - clientHeight])(document.querySelector(".subtree-pane"))`,
-  );
-  assert.deepEqual(hidden, [0, 0]);
+Deno.test(
+  inTurn({
+    name:
+      "the demo's whole tree is one click away and fits a laptop, and a crash takes two more",
+    ignore,
+  }),
+  async () => {
+    await using shown = await startInspectedDemo();
+    await using visit = await browser.visit(shown.loginAddress);
+    const { page } = visit, town = "overlays/town";
+    await resize(page, 1_366, 768);
+    await sideOf(page).getByRole("button", { name: "Supervision tree" })
+      .click();
+    await cardOf(page, "actors/order").getByText(/^\d+ actors$/).waitFor();
+    const hidden = await page.evaluate(
+      `(({ scrollWidth, clientWidth, scrollHeight, clientHeight }) => [scrollWidth - clientWidth, scrollHeight - clientHeight])(document.querySelector(".subtree-pane"))`,
+    );
+    assert.deepEqual(hidden, [0, 0]);
 
-  await cardOf(page, `${town}/streams`).hover();
-  await waitUntilEqual(page, () => arrowsOf(page), () => [
-    `${town}/bridge ${town}/streams`,
-    `${town}/multicast ${town}/streams`,
-    `${town}/streams ${town}/bridge`,
-    `${town}/streams ${town}/multicast`,
-  ]);
-  await page.locator(".subtree-label").getByText("batch.received").first()
-    .waitFor();
+    await cardOf(page, `${town}/streams`).hover();
+    await waitUntilEqual(page, () => arrowsOf(page), () => [
+      `${town}/bridge ${town}/streams`,
+      `${town}/multicast ${town}/streams`,
+      `${town}/streams ${town}/bridge`,
+      `${town}/streams ${town}/multicast`,
+    ]);
+    await page.locator(".subtree-label").getByText("batch.received").first()
+      .waitFor();
 
-  await crashFromCard(page, `${town}/bridge/socket`);
-  await cardOf(page, `${town}/bridge/socket`).and(page.locator(".is-crashed"))
-    .waitFor();
-  await cardOf(page, `${town}/bridge`).and(page.locator(".is-restarted"))
-    .waitFor();
-  await page.mouse.move(0, 0);
-  assert.deepEqual(await violations(page, "root"), []);
-  await visit.screenshot("subtree-root");
+    await crashFromCard(page, `${town}/bridge/socket`);
+    await cardOf(page, `${town}/bridge/socket`).and(page.locator(".is-crashed"))
+      .waitFor();
+    await cardOf(page, `${town}/bridge`).and(page.locator(".is-restarted"))
+      .waitFor();
+    await page.mouse.move(0, 0);
+    assert.deepEqual(await violations(page, "root"), []);
+    await visit.screenshot("subtree-root");
 
-  await cardOf(page, "actors/order").locator("b").click();
-  await page.waitForURL(/durable=order/);
-});
+    await cardOf(page, "actors/order").locator("b").click();
+    await page.waitForURL(/durable=order/);
+  },
+);

@@ -15,6 +15,7 @@ import {
   waitForState,
 } from "../support/browser/page.ts";
 import { logIn } from "../support/browser/login.ts";
+import { takingTurns } from "../support/soak.ts";
 
 const browser = openBrowser();
 
@@ -35,7 +36,10 @@ const door = setup({
   on: { kick: { actions: "breakDown" } },
 });
 
-Deno.test({
+/** The gate has the read access, and one of these causes of a restart. */
+const inTurn = takingTurns("browser supervision", 3);
+
+Deno.test(inTurn({
   name: "a crashed actor is marked, with the error and its cause",
   ignore,
   fn: async () => {
@@ -55,9 +59,9 @@ Deno.test({
     await events.getByText("the door fell off").first().waitFor();
     await visit.screenshot("crash");
   },
-});
+}));
 
-Deno.test({
+Deno.test(inTurn({
   name: "with allow_chaos, the superuser can crash an actor, which restarts",
   ignore,
   fn: async () => {
@@ -76,9 +80,9 @@ Deno.test({
     const crashes = shown.events.filter(({ type }) => type === "actor_crashed");
     assert.equal(crashes.length, 1);
   },
-});
+}));
 
-Deno.test({
+Deno.test(inTurn({
   name: "the superuser can restart an actor after a confirmation",
   ignore,
   fn: async () => {
@@ -117,7 +121,7 @@ Deno.test({
       /has crashed/,
     );
   },
-});
+}));
 
 Deno.test({
   name: "a user with read access sees no actions, and can't send events",

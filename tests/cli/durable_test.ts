@@ -29,8 +29,14 @@ const order = createMachine({
 });
 const cart = createMachine({ id: "cart", on: { ADD: { actions: () => {} } } });
 
+let shop: Promise<World> | undefined;
+
 /** A SQLite file with 30 orders, of which 2 are parked and 1 is cancelled, and a cart. */
 async function storeFile() {
+  return await fileOf(await (shop ??= worldWithOrders()));
+}
+
+async function worldWithOrders(): Promise<World> {
   const world = new World();
   const node = world.start("a", [order, cart]);
   const ask = (id: string, type: string) =>
@@ -40,7 +46,7 @@ async function storeFile() {
   await ask("order/13", "CANCEL");
   await ask("cart/1", "ADD");
   await world.pass(600_000);
-  return await fileOf(world);
+  return world;
 }
 
 async function fileOf(world: World) {

@@ -20,7 +20,7 @@ import { takingTurns } from "../support/soak.ts";
 const ignore = needs("ip", "curl");
 
 /** The gate runs the demo in one of these surroundings. */
-const inTurn = takingTurns("demo", 2);
+const inTurn = takingTurns("demo", 4);
 
 Deno.test({
   name: "a demo",
@@ -183,41 +183,48 @@ Deno.test(
   },
 );
 
-Deno.test({
-  name: "all nodes receive what a station publishes",
-  ignore,
-}, async () => {
-  await using host = await loneHost();
-  await host.ip("link", "set", "lo", "multicast", "off");
-  await host.ip("route", "del", "224.0.0.0/4", "dev", "lo");
-  const demo = await started(host, program);
-  const reading = hintsOf(demo).find(([word]) => word === "subscribe")!;
-  const subscription = host.spawn([...program, ...reading]);
-  for (const name of ["north", "south", "west"]) {
-    await subscription.waitFor(new RegExp(`"${name}@127`), patienceMs);
-  }
-});
+Deno.test(
+  inTurn({
+    name: "all nodes receive what a station publishes",
+    ignore,
+  }),
+  async () => {
+    await using host = await loneHost();
+    await host.ip("link", "set", "lo", "multicast", "off");
+    await host.ip("route", "del", "224.0.0.0/4", "dev", "lo");
+    const demo = await started(host, program);
+    const reading = hintsOf(demo).find(([word]) => word === "subscribe")!;
+    const subscription = host.spawn([...program, ...reading]);
+    for (const name of ["north", "south", "west"]) {
+      await subscription.waitFor(new RegExp(`"${name}@127`), patienceMs);
+    }
+  },
+);
 
-Deno.test({
-  name: "members see each other even if the system allows no multicast groups",
-  ignore,
-}, async () => {
-  await using host = await loneHost();
-  const limit = "/proc/sys/net/ipv4/igmp_max_memberships";
-  await host.run(["sh", "-c", `echo 0 > ${limit}`]);
-  const demo = await started(host);
-  await seesTheOthers(host, demo, ["south", "west"]);
-  assert.doesNotMatch(demo.text, /doorbell/);
-  const actors = await actorsOf(host, demo);
-  assert(actors.some(({ path }) => path === "overlays/town/unicast"));
-  assert.match(demo.text, /^Multicast doesn't work .*\n.* connect directly/);
-  assert(!actors.some(({ path }) => path.startsWith("topologies/")));
-  assert.equal(
-    actors.filter(({ path, state }) => state === "up.ready" && !isGuest(path))
-      .length,
-    2,
-  );
-});
+Deno.test(
+  inTurn({
+    name:
+      "members see each other even if the system allows no multicast groups",
+    ignore,
+  }),
+  async () => {
+    await using host = await loneHost();
+    const limit = "/proc/sys/net/ipv4/igmp_max_memberships";
+    await host.run(["sh", "-c", `echo 0 > ${limit}`]);
+    const demo = await started(host);
+    await seesTheOthers(host, demo, ["south", "west"]);
+    assert.doesNotMatch(demo.text, /doorbell/);
+    const actors = await actorsOf(host, demo);
+    assert(actors.some(({ path }) => path === "overlays/town/unicast"));
+    assert.match(demo.text, /^Multicast doesn't work .*\n.* connect directly/);
+    assert(!actors.some(({ path }) => path.startsWith("topologies/")));
+    assert.equal(
+      actors.filter(({ path, state }) => state === "up.ready" && !isGuest(path))
+        .length,
+      2,
+    );
+  },
+);
 
 /** A slow test may last until the fourth node comes. */
 function isGuest(path: string): boolean {

@@ -15,6 +15,7 @@ import { takingTurns } from "../support/soak.ts";
 import { greetEachOther, townForNetwork } from "./town.ts";
 // Loads the command's dependencies, which the hosts can't download.
 import "../support/node_process.ts";
+import { someOf } from "../support/sim_scenario.ts";
 
 const ignore = needs("ip", "ss", "sh", "curl");
 const clone = fileURLToPath(root);
@@ -133,7 +134,7 @@ Deno.test({
   assert.equal(await terminal.run(host, command!), "2\n");
 });
 
-for (const network of ["on a LAN", "offline"]) {
+for (const network of someOf("README networks", ["on a LAN", "offline"])) {
   Deno.test({
     name:
       `${network}, the README's nodes find each other, connect with a cookie, and call an order`,

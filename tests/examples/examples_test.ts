@@ -39,10 +39,10 @@ function runJobs(host: Host, name: string, cwd: string): RunningProcess {
 }
 
 /**
- * The gate follows one of these examples to its end. The last test starts the chat and the office, and faults/examples_test.ts
+ * The gate follows one of these examples to its end. The last test starts the chat, the office and the jobs, and faults/examples_test.ts
  * simulates the order.
  */
-const inTurn = takingTurns("examples", 3);
+const inTurn = takingTurns("examples", 4);
 
 // In the gate, start_test.ts runs the same programs.
 Deno.test(
@@ -101,29 +101,35 @@ Deno.test(
   },
 );
 
-Deno.test({
-  name: "example: jobs go on when one fails, and when a worker is killed",
-  ignore: needs("ip"),
-}, async () => {
-  await using host = await loneHost();
-  const cwd = await Deno.makeTempDir();
-  const workers = [runJobs(host, "worker", cwd), runJobs(host, "worker", cwd)];
-  const giver = runJobs(host, "giver", cwd);
-  // The other worker continues, whether or not this one had finished its jobs.
-  const first = await Promise.any(
-    workers.map((worker) => worker.waitFor(/^Job/).then(() => worker)),
-  );
-  first.kill("SIGKILL");
-  await giver.waitFor(/^19 /);
-  const results = Array.from(
-    { length: 20 },
-    (_, n) =>
-      `${n} × ${n} = ${n === 13 ? "RangeError: 13 is bad luck" : n ** 2}`,
-  );
-  assert.deepEqual(giver.lines, results);
-  await Promise.all([giver, ...workers].map((each) => each.stop()));
-  await Deno.remove(cwd, { recursive: true });
-});
+Deno.test(
+  inTurn({
+    name: "example: jobs go on when one fails, and when a worker is killed",
+    ignore: needs("ip"),
+  }),
+  async () => {
+    await using host = await loneHost();
+    const cwd = await Deno.makeTempDir();
+    const workers = [
+      runJobs(host, "worker", cwd),
+      runJobs(host, "worker", cwd),
+    ];
+    const giver = runJobs(host, "giver", cwd);
+    // The other worker continues, whether or not this one had finished its jobs.
+    const first = await Promise.any(
+      workers.map((worker) => worker.waitFor(/^Job/).then(() => worker)),
+    );
+    first.kill("SIGKILL");
+    await giver.waitFor(/^19 /);
+    const results = Array.from(
+      { length: 20 },
+      (_, n) =>
+        `${n} × ${n} = ${n === 13 ? "RangeError: 13 is bad luck" : n ** 2}`,
+    );
+    assert.deepEqual(giver.lines, results);
+    await Promise.all([giver, ...workers].map((each) => each.stop()));
+    await Deno.remove(cwd, { recursive: true });
+  },
+);
 
 Deno.test(
   inTurn({

@@ -106,7 +106,7 @@ Deno.test("an expense counts as unpaid only if the bank has declined it", async 
   ]);
 });
 
-// In the gate, browser/expenses_test.ts kills one of two real replicas, and faults/examples_test.ts simulates the payments.
+// In the gate, hostile/durable_replicas_test.ts kills a real replica, and faults/examples_test.ts simulates the payments.
 Deno.test(
   inSoak({
     name:

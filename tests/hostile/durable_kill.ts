@@ -18,10 +18,11 @@ const seconds = Number(Deno.env.get("ROOKERY_KILL_SECONDS") ?? 8);
 /** Between a caller's requests, in ms. It is shorter than the work, so each actor always works. */
 const callPauseMs = isFullRun ? 20 : 100;
 
-/** The gate kills the nodes of one kind of store. */
-export const stores: readonly string[] = someOf("killed nodes", [
+/** The gate kills the nodes of one kind of store, or cuts a host off. */
+export const faults: readonly string[] = someOf("killed nodes", [
   "SQLite",
   "PostgreSQL",
+  "cut",
 ]);
 
 /** Time between two failures, in ms. */

@@ -2,14 +2,14 @@ import { needs } from "../support/needs.ts";
 import { loneHost } from "../support/netns.ts";
 import { PostgresServer } from "../support/postgres.ts";
 import { inSoak } from "../support/soak.ts";
-import { Actors, killNodes, stores } from "./durable_kill.ts";
+import { Actors, faults, killNodes } from "./durable_kill.ts";
 
 Deno.test(
   inSoak({
     name:
       "durable actors in PostgreSQL keep their promises while nodes and the server are killed",
     ignore: needs("ip", "postgres"),
-  }, stores.includes("PostgreSQL")),
+  }, faults.includes("PostgreSQL")),
   async () => {
     await using server = await PostgresServer.start();
     await using host = await loneHost();

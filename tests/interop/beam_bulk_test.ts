@@ -13,7 +13,7 @@ const ignore = needs("ip", "erl", "elixir");
 /** Time limit on two busy cores. */
 const bulkMsMax = 60_000;
 
-const count = isFullRun ? 100_000 : 20_000;
+const count = isFullRun ? 100_000 : 5_000;
 
 Deno.test({
   name: "bulk between a Rookery node and a BEAM node",

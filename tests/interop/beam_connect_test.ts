@@ -10,7 +10,7 @@ import { PlainNode } from "../support/beam/rookery_node.ts";
 import { needs } from "../support/needs.ts";
 import { type Host, segment } from "../support/netns.ts";
 import { NodeProcess } from "../support/node_process.ts";
-import { inSoak } from "../support/soak.ts";
+import { inSoak, takingTurns } from "../support/soak.ts";
 import { LibclusterPeer } from "./libcluster_peer.ts";
 import { someOf } from "../support/sim_scenario.ts";
 
@@ -20,39 +20,49 @@ const libcluster = fileURLToPath(
   new URL("../support/beam/libcluster.exs", import.meta.url),
 );
 
-Deno.test({
-  name:
-    "a libcluster node connects to a Rookery node when it receives its heartbeat",
-  ignore,
-}, async () => {
-  await using lan = await segment(2);
-  await using beam = await Beam.start(lan.host(1));
-  await using node = startProgram(lan.host(0), ["--announce"]);
-  await node.waitFor("distribution_listening");
-  // With a TTL of 0, its own heartbeats don't leave its host.
-  await startLibcluster(beam, "multicast_ttl: 0");
-  await beam.until("Node.list()", `[:"rookery@10.77.0.1"]`);
-  const { hidden } = await node.waitFor("node_up", { node: beam.node });
-  assert.equal(hidden, false);
-  assert.equal(await beam.eval(`Node.ping(:"rookery@10.77.0.1")`), ":pong");
-});
+/** The gate has one of the two directions of a heartbeat. */
+const inTurn = takingTurns("interop beam connect", 2);
 
-Deno.test({
-  name: "a Rookery node connects to a BEAM node when it receives its heartbeat",
-  ignore,
-}, async () => {
-  await using lan = await segment(2);
-  await using beam = await Beam.start(lan.host(1));
-  await using node = startProgram(lan.host(0), []);
-  await node.waitFor("distribution_listening");
-  // Sends the BEAM node's heartbeat. The BEAM node itself connects to no other node.
-  await using voice = await LibclusterPeer.start(lan.host(1), [
-    ...["--node", beam.node, "--group", "233.252.1.32", "--silent"],
-  ]);
-  await voice.announce();
-  await node.waitFor("connect_node_ok", { node: beam.node });
-  await beam.until("Node.list()", `[:"rookery@10.77.0.1"]`);
-});
+Deno.test(
+  inTurn({
+    name:
+      "a libcluster node connects to a Rookery node when it receives its heartbeat",
+    ignore,
+  }),
+  async () => {
+    await using lan = await segment(2);
+    await using beam = await Beam.start(lan.host(1));
+    await using node = startProgram(lan.host(0), ["--announce"]);
+    await node.waitFor("distribution_listening");
+    // With a TTL of 0, its own heartbeats don't leave its host.
+    await startLibcluster(beam, "multicast_ttl: 0");
+    await beam.until("Node.list()", `[:"rookery@10.77.0.1"]`);
+    const { hidden } = await node.waitFor("node_up", { node: beam.node });
+    assert.equal(hidden, false);
+    assert.equal(await beam.eval(`Node.ping(:"rookery@10.77.0.1")`), ":pong");
+  },
+);
+
+Deno.test(
+  inTurn({
+    name:
+      "a Rookery node connects to a BEAM node when it receives its heartbeat",
+    ignore,
+  }),
+  async () => {
+    await using lan = await segment(2);
+    await using beam = await Beam.start(lan.host(1));
+    await using node = startProgram(lan.host(0), []);
+    await node.waitFor("distribution_listening");
+    // Sends the BEAM node's heartbeat. The BEAM node itself connects to no other node.
+    await using voice = await LibclusterPeer.start(lan.host(1), [
+      ...["--node", beam.node, "--group", "233.252.1.32", "--silent"],
+    ]);
+    await voice.announce();
+    await node.waitFor("connect_node_ok", { node: beam.node });
+    await beam.until("Node.list()", `[:"rookery@10.77.0.1"]`);
+  },
+);
 
 // In the gate, "two nodes that connect to each other at the same time" has this race, without the heartbeats.
 Deno.test(

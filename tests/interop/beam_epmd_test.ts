@@ -8,50 +8,59 @@ import { Beam } from "../support/beam/beam.ts";
 import { PlainNode } from "../support/beam/rookery_node.ts";
 import { needs } from "../support/needs.ts";
 import { type Host, type RunningProcess, segment } from "../support/netns.ts";
-import { inSoak } from "../support/soak.ts";
+import { inSoak, takingTurns } from "../support/soak.ts";
 import { connectedPair } from "./beam_pair.ts";
 
 const ignore = needs("ip", "erl", "elixir", "epmd");
 
-Deno.test({
-  name: "a Rookery node registers with its host's EPMD until it ends",
-  ignore,
-}, async () => {
-  await using lan = await segment(2);
-  await using _epmd = await startEpmd(lan.host(0));
-  await using rookery = await PlainNode.start(lan.host(0));
-  await rookery.waitFor("epmd_registered");
-  assert.match(await epmdNames(lan.host(0)), /^name rookery at port \d+$/m);
-  await using beam = await Beam.start(lan.host(1));
-  assert.equal(await beam.eval(`Node.connect(:"${rookery.node}")`), "true");
-  await rookery.kill();
-  assert.doesNotMatch(await epmdNames(lan.host(0)), /^name rookery/m);
-});
+/** The gate has the takeover, and one of these two owners of EPMD. */
+const inTurn = takingTurns("interop beam epmd", 2);
 
-Deno.test({
-  name: "BEAM nodes on any host can use the EPMD that a Rookery node serves",
-  ignore,
-}, async () => {
-  await using lan = await segment(2);
-  await using rookery = await PlainNode.start(lan.host(0));
-  await rookery.waitFor("epmd_serving");
-  await using local = await Beam.start(lan.host(0), { name: "local" });
-  const { message } = await rookery.waitFor("distribution_warning", {
-    reason: "epmd_needed",
-  });
-  assert.match(String(message), /node local uses .* "epmd -daemon"/);
-  await using remote = await Beam.start(lan.host(1), { name: "remote" });
-  assert.deepEqual(
-    (await epmdNames(lan.host(0))).match(/^name \w+/gm)?.toSorted(),
-    ["name local", "name rookery"],
-  );
-  assert.equal(await remote.eval(`Node.connect(:"${local.node}")`), "true");
-  assert.equal(await remote.eval(`Node.connect(:"${rookery.node}")`), "true");
-  assert.equal(await local.eval(`Node.ping(:"${rookery.node}")`), ":pong");
-  // EPMD removes nodes that have ended.
-  await local.kill();
-  assert.doesNotMatch(await epmdNames(lan.host(0)), /^name local/m);
-});
+Deno.test(
+  inTurn({
+    name: "a Rookery node registers with its host's EPMD until it ends",
+    ignore,
+  }),
+  async () => {
+    await using lan = await segment(2);
+    await using _epmd = await startEpmd(lan.host(0));
+    await using rookery = await PlainNode.start(lan.host(0));
+    await rookery.waitFor("epmd_registered");
+    assert.match(await epmdNames(lan.host(0)), /^name rookery at port \d+$/m);
+    await using beam = await Beam.start(lan.host(1));
+    assert.equal(await beam.eval(`Node.connect(:"${rookery.node}")`), "true");
+    await rookery.kill();
+    assert.doesNotMatch(await epmdNames(lan.host(0)), /^name rookery/m);
+  },
+);
+
+Deno.test(
+  inTurn({
+    name: "BEAM nodes on any host can use the EPMD that a Rookery node serves",
+    ignore,
+  }),
+  async () => {
+    await using lan = await segment(2);
+    await using rookery = await PlainNode.start(lan.host(0));
+    await rookery.waitFor("epmd_serving");
+    await using local = await Beam.start(lan.host(0), { name: "local" });
+    const { message } = await rookery.waitFor("distribution_warning", {
+      reason: "epmd_needed",
+    });
+    assert.match(String(message), /node local uses .* "epmd -daemon"/);
+    await using remote = await Beam.start(lan.host(1), { name: "remote" });
+    assert.deepEqual(
+      (await epmdNames(lan.host(0))).match(/^name \w+/gm)?.toSorted(),
+      ["name local", "name rookery"],
+    );
+    assert.equal(await remote.eval(`Node.connect(:"${local.node}")`), "true");
+    assert.equal(await remote.eval(`Node.connect(:"${rookery.node}")`), "true");
+    assert.equal(await local.eval(`Node.ping(:"${rookery.node}")`), ":pong");
+    // EPMD removes nodes that have ended.
+    await local.kill();
+    assert.doesNotMatch(await epmdNames(lan.host(0)), /^name local/m);
+  },
+);
 
 Deno.test({
   name:

@@ -11,12 +11,15 @@ import { PlainNode } from "../support/beam/rookery_node.ts";
 import { DnsServer } from "../support/dns_server.ts";
 import { needs } from "../support/needs.ts";
 import { loneHost, segment } from "../support/netns.ts";
-import { inSoak } from "../support/soak.ts";
+import { inSoak, takingTurns } from "../support/soak.ts";
 
 const libcluster = fileURLToPath(
   new URL("../support/beam/libcluster.exs", import.meta.url),
 );
 const kubernetes = new URL("../support/kubernetes_api.ts", import.meta.url);
+
+/** The gate has one of these further ways to find or name nodes. */
+const inTurn = takingTurns("interop discovery", 3);
 
 Deno.test({
   name:
@@ -78,57 +81,67 @@ Deno.test({
   await rookery.waitFor("node_up", { node: custom.node });
 });
 
-Deno.test({
-  name: "nodes are found through the SRV records of a stateful set",
-  ignore: needs("ip", "dnsmasq", "erl", "elixir"),
-}, async () => {
-  await using lan = await segment(3);
-  const [server, beamHost, rookeryHost] = lan.hosts;
-  const pod = "shop-0.shop.default.svc";
-  await using dns = await DnsServer.start(server!, [beamHost!, rookeryHost!], {
-    "shop.default.svc": [pod],
-  });
-  await dns.set(pod, [beamHost!.address]);
-  await using beam = new Beam(beamHost!, {
-    name: "shop",
-    host: `${pod}.cluster.local`,
-  });
-  await beam.ready();
-  await using rookery = await PlainNode.start(rookeryHost!, {
-    distribution: {
-      connect: [{
-        srv: "shop.default.svc.cluster.local",
-        node_basename: "shop",
-      }],
-    },
-  });
-  await rookery.waitFor("node_up", { node: beam.node });
-  await beam.until("Node.list()", `[:"${rookery.node}"]`);
-});
+Deno.test(
+  inTurn({
+    name: "nodes are found through the SRV records of a stateful set",
+    ignore: needs("ip", "dnsmasq", "erl", "elixir"),
+  }),
+  async () => {
+    await using lan = await segment(3);
+    const [server, beamHost, rookeryHost] = lan.hosts;
+    const pod = "shop-0.shop.default.svc";
+    await using dns = await DnsServer.start(
+      server!,
+      [beamHost!, rookeryHost!],
+      {
+        "shop.default.svc": [pod],
+      },
+    );
+    await dns.set(pod, [beamHost!.address]);
+    await using beam = new Beam(beamHost!, {
+      name: "shop",
+      host: `${pod}.cluster.local`,
+    });
+    await beam.ready();
+    await using rookery = await PlainNode.start(rookeryHost!, {
+      distribution: {
+        connect: [{
+          srv: "shop.default.svc.cluster.local",
+          node_basename: "shop",
+        }],
+      },
+    });
+    await rookery.waitFor("node_up", { node: beam.node });
+    await beam.until("Node.list()", `[:"${rookery.node}"]`);
+  },
+);
 
-Deno.test({
-  name: "nodes with a fixed port connect in both directions without EPMD",
-  ignore: needs("ip", "erl", "elixir"),
-}, async () => {
-  await using lan = await segment(2);
-  const [beamHost, rookeryHost] = lan.hosts;
-  await using beam = await Beam.start(beamHost!, {
-    erl: "-start_epmd false -erl_epmd_port 9100",
-  });
-  await using rookery = await PlainNode.start(rookeryHost!, {
-    distribution: { erl_epmd_port: 9_100 },
-  });
-  await rookery.run(({ node }, beam) => node.connect(beam), beam.node);
-  await beam.until("Node.list()", `[:"${rookery.node}"]`);
-  await beam.eval(`Node.disconnect(:"${rookery.node}")`);
-  await rookery.waitFor("node_down", { node: beam.node });
-  rookery.forget();
-  assert.equal(await beam.eval(`Node.connect(:"${rookery.node}")`), "true");
-  await rookery.waitFor("node_up", { node: beam.node });
-  assert.ok(
-    !rookery.events.some(({ type }) => `${type}`.startsWith("epmd_")),
-  );
-});
+Deno.test(
+  inTurn({
+    name: "nodes with a fixed port connect in both directions without EPMD",
+    ignore: needs("ip", "erl", "elixir"),
+  }),
+  async () => {
+    await using lan = await segment(2);
+    const [beamHost, rookeryHost] = lan.hosts;
+    await using beam = await Beam.start(beamHost!, {
+      erl: "-start_epmd false -erl_epmd_port 9100",
+    });
+    await using rookery = await PlainNode.start(rookeryHost!, {
+      distribution: { erl_epmd_port: 9_100 },
+    });
+    await rookery.run(({ node }, beam) => node.connect(beam), beam.node);
+    await beam.until("Node.list()", `[:"${rookery.node}"]`);
+    await beam.eval(`Node.disconnect(:"${rookery.node}")`);
+    await rookery.waitFor("node_down", { node: beam.node });
+    rookery.forget();
+    assert.equal(await beam.eval(`Node.connect(:"${rookery.node}")`), "true");
+    await rookery.waitFor("node_up", { node: beam.node });
+    assert.ok(
+      !rookery.events.some(({ type }) => `${type}`.startsWith("epmd_")),
+    );
+  },
+);
 
 // In the gate, beam_connect_test.ts connects to libcluster's Gossip, and gossip_test.ts has its secret.
 Deno.test(
@@ -156,18 +169,21 @@ Deno.test(
   },
 );
 
-Deno.test({
-  name: "nodes with short names connect to each other",
-  ignore: needs("ip", "erl", "elixir"),
-}, async () => {
-  await using host = await loneHost();
-  await using beam = await Beam.start(host, { name: "a", host: "localhost" });
-  await using rookery = await PlainNode.start(host, {
-    name: "b@localhost",
-    distribution: { connect: [beam.node] },
-  });
-  await rookery.waitFor("node_up", { node: beam.node });
-  await beam.until("Node.list()", "[:b@localhost]");
-  await beam.eval("Node.disconnect(:b@localhost)");
-  await beam.until("Node.connect(:b@localhost)", "true");
-});
+Deno.test(
+  inTurn({
+    name: "nodes with short names connect to each other",
+    ignore: needs("ip", "erl", "elixir"),
+  }),
+  async () => {
+    await using host = await loneHost();
+    await using beam = await Beam.start(host, { name: "a", host: "localhost" });
+    await using rookery = await PlainNode.start(host, {
+      name: "b@localhost",
+      distribution: { connect: [beam.node] },
+    });
+    await rookery.waitFor("node_up", { node: beam.node });
+    await beam.until("Node.list()", "[:b@localhost]");
+    await beam.eval("Node.disconnect(:b@localhost)");
+    await beam.until("Node.connect(:b@localhost)", "true");
+  },
+);

@@ -21,7 +21,7 @@ const untilHeartbeat = ["--seconds", "10"];
 const briefly = ["--seconds", "1"];
 
 /** The gate breaks the network in a few of these ways. protocol/doctor/findings_test.ts has the finding for each probe. */
-const inTurn = takingTurns("doctor", 5);
+const inTurn = takingTurns("doctor", 6);
 
 Deno.test({
   name: "the doctor finds no errors if two nodes see each other",

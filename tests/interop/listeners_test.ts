@@ -10,6 +10,7 @@ import {
 } from "../support/netns.ts";
 import { PostgresServer } from "../support/postgres.ts";
 import { someOf } from "../support/sim_scenario.ts";
+import { takingTurns } from "../support/soak.ts";
 
 const program = bundled("tests/interop/listeners_node.ts");
 
@@ -58,9 +59,15 @@ async function end(box: RunningProcess, how: "stop" | "kill") {
   await box.status;
 }
 
+/** The gate has the faults of a listener or those of a key. */
+const inTurn = takingTurns("interop listeners", 2);
+
 Deno.test(
-  "a listener gets its events after a pulled cable or a kill, and a gap after a deployment",
-  { ignore: needs("ip") },
+  inTurn({
+    name:
+      "a listener gets its events after a pulled cable or a kill, and a gap after a deployment",
+    ignore: needs("ip"),
+  }),
   async () => {
     await using lan = await segment(2);
     const { start, meet, publish } = building(lan);
@@ -119,8 +126,11 @@ async function failOver(store: string) {
 
 for (const kind of someOf("failover", ["SQLite", "PostgreSQL"])) {
   Deno.test(
-    `on ${kind}, a key that fails over and returns repeats events only without skipOlder`,
-    { ignore: needs("ip") || kind === "PostgreSQL" && needs("postgres") },
+    inTurn({
+      name:
+        `on ${kind}, a key that fails over and returns repeats events only without skipOlder`,
+      ignore: needs("ip") || kind === "PostgreSQL" && needs("postgres"),
+    }),
     async () => {
       if (kind === "PostgreSQL") {
         await using server = await PostgresServer.start();

@@ -7,11 +7,15 @@ import assert from "node:assert/strict";
 import { needs } from "../support/needs.ts";
 import { loneHost, segment } from "../support/netns.ts";
 import { bundledProgram, NodeProcess } from "../support/node_process.ts";
+import { takingTurns } from "../support/soak.ts";
 
 const ignore = needs("ip");
 
 const peersOf = ({ events }: NodeProcess) =>
   events.filter(({ event }) => event === "peer_alive").map(({ node }) => node);
+
+/** The gate has the first two tests, and one of these changes and limits. */
+const inTurn = takingTurns("interop local cluster", 3);
 
 Deno.test({
   name:
@@ -72,57 +76,73 @@ Deno.test({
   assert.equal(refusals.length, 1);
 });
 
-Deno.test({
-  name: "a node's own heartbeats don't hide that its interface has gone",
-  ignore,
-}, async () => {
-  await using lan = await segment(1);
-  const node = NodeProcess.start(lan.host(0), ["--no-http"]);
-  await node.waitFor("node_started");
-  await lan.host(0).deleteInterface();
-  await node.waitUntilOffline();
-  node.forget();
-  await lan.host(0).createInterface();
-  await node.waitFor("socket_bound");
-});
+Deno.test(
+  inTurn({
+    name: "a node's own heartbeats don't hide that its interface has gone",
+    ignore,
+  }),
+  async () => {
+    await using lan = await segment(1);
+    const node = NodeProcess.start(lan.host(0), ["--no-http"]);
+    await node.waitFor("node_started");
+    await lan.host(0).deleteInterface();
+    await node.waitUntilOffline();
+    node.forget();
+    await lan.host(0).createInterface();
+    await node.waitFor("socket_bound");
+  },
+);
 
-Deno.test({
-  name:
-    "a change of the settings moves the heartbeats to the network, and back",
-  ignore: needs("ip", "curl"),
-}, async () => {
-  await using lan = await segment(2);
-  const [here, there] = [lan.host(0), lan.host(1)];
-  const remote = NodeProcess.start(there, ["--no-announce"]);
-  const node = NodeProcess.start(here, ["--name", "a", "--superuser", "s:pw"]);
-  await Promise.all([remote, node].map((node) => node.waitFor("node_started")));
-  const curl = (path: string, ...more: string[]) =>
-    here.run([
-      ...["curl", "-sS", "--fail-with-body", "-u", "s:pw"],
-      ...[`http://127.0.0.1:8080/v1/${path}`, ...more],
+Deno.test(
+  inTurn({
+    name:
+      "a change of the settings moves the heartbeats to the network, and back",
+    ignore: needs("ip", "curl"),
+  }),
+  async () => {
+    await using lan = await segment(2);
+    const [here, there] = [lan.host(0), lan.host(1)];
+    const remote = NodeProcess.start(there, ["--no-announce"]);
+    const node = NodeProcess.start(here, [
+      "--name",
+      "a",
+      "--superuser",
+      "s:pw",
     ]);
-  const hasLoopbackWith = async (settings: object) => {
-    const body = ["--json", JSON.stringify(settings)];
-    await curl("topologies/gossip", "-X", "PUT", ...body);
-    return (await curl("actors")).includes("topologies/gossip/loopback");
-  };
-  const broadcast = { broadcast_only: true, multicast_addr: "10.77.0.255" };
-  assert.equal(await hasLoopbackWith(broadcast), false);
-  assert.equal(await hasLoopbackWith({ multicast_if: here.address }), false);
-  assert.equal(await hasLoopbackWith({}), true);
-  assert.deepEqual(peersOf(remote), []);
-  assert.equal(await hasLoopbackWith({ announce: true }), false);
-  await remote.waitFor("peer_alive", { node: "a@10.77.0.1" });
-});
+    await Promise.all(
+      [remote, node].map((node) => node.waitFor("node_started")),
+    );
+    const curl = (path: string, ...more: string[]) =>
+      here.run([
+        ...["curl", "-sS", "--fail-with-body", "-u", "s:pw"],
+        ...[`http://127.0.0.1:8080/v1/${path}`, ...more],
+      ]);
+    const hasLoopbackWith = async (settings: object) => {
+      const body = ["--json", JSON.stringify(settings)];
+      await curl("topologies/gossip", "-X", "PUT", ...body);
+      return (await curl("actors")).includes("topologies/gossip/loopback");
+    };
+    const broadcast = { broadcast_only: true, multicast_addr: "10.77.0.255" };
+    assert.equal(await hasLoopbackWith(broadcast), false);
+    assert.equal(await hasLoopbackWith({ multicast_if: here.address }), false);
+    assert.equal(await hasLoopbackWith({}), true);
+    assert.deepEqual(peersOf(remote), []);
+    assert.equal(await hasLoopbackWith({ announce: true }), false);
+    await remote.waitFor("peer_alive", { node: "a@10.77.0.1" });
+  },
+);
 
-Deno.test({
-  name: "a node warns if the system allows no group on loopback",
-  ignore: needs("ip", "sh"),
-}, async () => {
-  await using host = await loneHost();
-  const limit = "/proc/sys/net/ipv4/igmp_max_memberships";
-  await host.run(["sh", "-c", `echo 0 > ${limit}`]);
-  const node = NodeProcess.start(host);
-  await node.waitFor("distribution_warning", { reason: "loopback_refused" });
-  await node.waitFor("node_started");
-});
+Deno.test(
+  inTurn({
+    name: "a node warns if the system allows no group on loopback",
+    ignore: needs("ip", "sh"),
+  }),
+  async () => {
+    await using host = await loneHost();
+    const limit = "/proc/sys/net/ipv4/igmp_max_memberships";
+    await host.run(["sh", "-c", `echo 0 > ${limit}`]);
+    const node = NodeProcess.start(host);
+    await node.waitFor("distribution_warning", { reason: "loopback_refused" });
+    await node.waitFor("node_started");
+  },
+);

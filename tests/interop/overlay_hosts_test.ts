@@ -207,27 +207,31 @@ Deno.test(
   },
 );
 
-Deno.test({
-  name: "a node that is stopped leaves its overlay at once",
-  ignore,
-}, async () => {
-  await using lan = await segment(2);
-  const [hostA, hostB] = [lan.host(0), lan.host(1)];
-  await using capture = await Capture.start(hostA, `udp port ${port}`);
-  await using a = startNode(hostA, multicastNode("a", hostA));
-  await using b = startNode(hostB, multicastNode("b", hostB));
-  await a.waitFor("member_in", { member: "b" });
-  const { code } = await b.interrupt();
-  assert.equal(code, 0);
-  await a.waitFor("member_out", { member: "b" });
-  // tcpdump prints the whole datagram when the next one arrives.
-  await capture.until((all) =>
-    decodeAll(sentBy(hostB.address, all)).some(({ opened: { type } }) =>
-      type === "digestExit"
-    )
-  );
-  assertNoFault(a, b);
-});
+// In the gate, overlay_leave_test.ts checks this.
+Deno.test(
+  inSoak({
+    name: "a node that is stopped leaves its overlay at once",
+    ignore,
+  }),
+  async () => {
+    await using lan = await segment(2);
+    const [hostA, hostB] = [lan.host(0), lan.host(1)];
+    await using capture = await Capture.start(hostA, `udp port ${port}`);
+    await using a = startNode(hostA, multicastNode("a", hostA));
+    await using b = startNode(hostB, multicastNode("b", hostB));
+    await a.waitFor("member_in", { member: "b" });
+    const { code } = await b.interrupt();
+    assert.equal(code, 0);
+    await a.waitFor("member_out", { member: "b" });
+    // tcpdump prints the whole datagram when the next one arrives.
+    await capture.until((all) =>
+      decodeAll(sentBy(hostB.address, all)).some(({ opened: { type } }) =>
+        type === "digestExit"
+      )
+    );
+    assertNoFault(a, b);
+  },
+);
 
 function multicastNode(
   member_name: string,

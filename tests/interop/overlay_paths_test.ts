@@ -9,6 +9,7 @@ import "../../mod.ts";
 import { bundled } from "../support/bundled.ts";
 import { needs } from "../support/needs.ts";
 import { type Host, type RunningProcess, segment } from "../support/netns.ts";
+import { takingTurns } from "../support/soak.ts";
 import type { Command, Script } from "./overlay_script.ts";
 
 const ignore = needs("ip", "nft");
@@ -62,6 +63,9 @@ async function exchange(by: RunningProcess, to: RunningProcess, type: string) {
   await gets(to, large);
 }
 
+/** The gate has the first test, and one of these further paths. */
+const inTurn = takingTurns("interop overlay paths", 5);
+
 Deno.test(
   "an event that is published just before an exit arrives",
   { ignore },
@@ -85,8 +89,11 @@ Deno.test(
 );
 
 Deno.test(
-  "an event ends only one run of a node, although a firewall blocks unicast",
-  { ignore },
+  inTurn({
+    name:
+      "an event ends only one run of a node, although a firewall blocks unicast",
+    ignore,
+  }),
   async () => {
     await using lan = await segment(2);
     await nft(
@@ -106,8 +113,11 @@ Deno.test(
 );
 
 Deno.test(
-  "an event for one address arrives, until a unicast overlay needs that port",
-  { ignore },
+  inTurn({
+    name:
+      "an event for one address arrives, until a unicast overlay needs that port",
+    ignore,
+  }),
   async () => {
     await using lan = await segment(2);
     const a = start(lan.host(0), { node: multicast, types: ["to_a"] });
@@ -124,8 +134,11 @@ Deno.test(
 );
 
 Deno.test(
-  "a unicast overlay gives up its port on loopback, unless a client uses it",
-  { ignore },
+  inTurn({
+    name:
+      "a unicast overlay gives up its port on loopback, unless a client uses it",
+    ignore,
+  }),
   async () => {
     await using lan = await segment(2);
     for (const host of lan.hosts) {
@@ -140,40 +153,47 @@ Deno.test(
   },
 );
 
-Deno.test("two nodes without names join from behind a masquerading router", {
-  ignore,
-}, async () => {
-  await using lan = await segment(4);
-  const router = lan.host(1);
-  await router.ip("address", "add", "10.78.0.1/24", "dev", "eth0");
-  await router.run(["sh", "-c", "echo 1 > /proc/sys/net/ipv4/ip_forward"]);
-  await nft(
-    router,
-    "nat hook postrouting priority 100",
-    "ip saddr 10.78.0.0/24 masquerade fully-random",
-  );
-  const seed = start(lan.host(0), {
-    node: unicast("10.77.0.1"),
-    types: ["reading"],
-  });
-  const boxes = await Promise.all([2, 3].map(async (n) => {
-    const host = lan.host(n), ip = `10.78.0.${n}`;
-    await host.ip("address", "flush", "dev", "eth0");
-    await host.ip("address", "add", `${ip}/24`, "dev", "eth0");
-    await host.ip("route", "add", "default", "via", "10.78.0.1");
-    const box = start(host, { node: unicast(ip), types: [`order_${n}`] });
-    await knows(box, "reading");
-    return { box, type: `order_${n}` };
-  }));
-  for (const { box, type } of boxes) {
-    await exchange(box, seed, "reading");
-    await exchange(seed, box, type);
-  }
-});
+Deno.test(
+  inTurn({
+    name: "two nodes without names join from behind a masquerading router",
+    ignore,
+  }),
+  async () => {
+    await using lan = await segment(4);
+    const router = lan.host(1);
+    await router.ip("address", "add", "10.78.0.1/24", "dev", "eth0");
+    await router.run(["sh", "-c", "echo 1 > /proc/sys/net/ipv4/ip_forward"]);
+    await nft(
+      router,
+      "nat hook postrouting priority 100",
+      "ip saddr 10.78.0.0/24 masquerade fully-random",
+    );
+    const seed = start(lan.host(0), {
+      node: unicast("10.77.0.1"),
+      types: ["reading"],
+    });
+    const boxes = await Promise.all([2, 3].map(async (n) => {
+      const host = lan.host(n), ip = `10.78.0.${n}`;
+      await host.ip("address", "flush", "dev", "eth0");
+      await host.ip("address", "add", `${ip}/24`, "dev", "eth0");
+      await host.ip("route", "add", "default", "via", "10.78.0.1");
+      const box = start(host, { node: unicast(ip), types: [`order_${n}`] });
+      await knows(box, "reading");
+      return { box, type: `order_${n}` };
+    }));
+    for (const { box, type } of boxes) {
+      await exchange(box, seed, "reading");
+      await exchange(seed, box, type);
+    }
+  },
+);
 
 Deno.test(
-  "a large event crosses an IPv6 link with an MTU of 1,280 that drops fragments, even at an exit",
-  { ignore },
+  inTurn({
+    name:
+      "a large event crosses an IPv6 link with an MTU of 1,280 that drops fragments, even at an exit",
+    ignore,
+  }),
   async () => {
     await using lan = await segment(2);
     const [a, b] = await Promise.all(lan.hosts.map(async (host, n) => {

@@ -15,11 +15,15 @@ import {
   plain,
 } from "../support/pty.ts";
 import { sampleOf } from "../support/sim_scenario.ts";
+import { takingTurns } from "../support/soak.ts";
 
 const ignore = needs("ip", "script");
 
 const enterScreen = "\u001b[?1049h";
 const leaveScreen = "\u001b[?25h\u001b[?1049l";
+
+/** The gate has one of these commands that run until they are ended. */
+const inTurn = takingTurns("interop pty commands", 3);
 
 Deno.test({
   name: "each command works on a terminal without permission prompts",
@@ -64,84 +68,94 @@ Deno.test({
   }
 });
 
-Deno.test({
-  name:
-    "`actors --watch` updates in place, waits for a restarted node, and ends by Ctrl+C",
-  ignore,
-}, async () => {
-  await using host = await loneHost();
-  const node = () =>
-    NodeProcess.start(host, [
-      ...["--no-gossip", "--http", "127.0.0.1:8085"],
-      ...["--superuser", "root:root-password"],
+Deno.test(
+  inTurn({
+    name:
+      "`actors --watch` updates in place, waits for a restarted node, and ends by Ctrl+C",
+    ignore,
+  }),
+  async () => {
+    await using host = await loneHost();
+    const node = () =>
+      NodeProcess.start(host, [
+        ...["--no-gossip", "--http", "127.0.0.1:8085"],
+        ...["--superuser", "root:root-password"],
+      ]);
+    const first = node();
+    await first.waitFor("node_started");
+    await using terminal = onTerminal(host, [
+      ...["actors", "--watch", "--url", "http://127.0.0.1:8085"],
+      ...["--user", "root:root-password"],
     ]);
-  const first = node();
-  await first.waitFor("node_started");
-  await using terminal = onTerminal(host, [
-    ...["actors", "--watch", "--url", "http://127.0.0.1:8085"],
-    ...["--user", "root:root-password"],
-  ]);
-  await terminal.waitFor(/8085 {2}\d+ actors, 0 restarts/, patienceMs);
-  await terminal.waitFor(/^ {2}http +open\.serving +0/, patienceMs);
-  await first.interrupt();
-  await terminal.waitFor(/Waiting: Cannot reach the node/, patienceMs);
-  const second = node();
-  await second.waitFor("node_started");
-  await terminal.waitFor(/8085 {2}\d+ actors, 0 restarts/, patienceMs);
-  Deno.kill(await childOf(terminal), "SIGINT");
-  assert.equal(await exitCodeOf(terminal, patienceMs), 0);
-  await second.interrupt();
+    await terminal.waitFor(/8085 {2}\d+ actors, 0 restarts/, patienceMs);
+    await terminal.waitFor(/^ {2}http +open\.serving +0/, patienceMs);
+    await first.interrupt();
+    await terminal.waitFor(/Waiting: Cannot reach the node/, patienceMs);
+    const second = node();
+    await second.waitFor("node_started");
+    await terminal.waitFor(/8085 {2}\d+ actors, 0 restarts/, patienceMs);
+    Deno.kill(await childOf(terminal), "SIGINT");
+    assert.equal(await exitCodeOf(terminal, patienceMs), 0);
+    await second.interrupt();
 
-  const all = terminal.lines.join("\n");
-  assert.doesNotMatch(all, permissionPrompt);
-  assert.equal(
-    all.split(enterScreen).length,
-    2,
-    "the alternate screen is entered once",
-  );
-  assert(all.trimEnd().endsWith(leaveScreen), JSON.stringify(all.slice(-80)));
-});
+    const all = terminal.lines.join("\n");
+    assert.doesNotMatch(all, permissionPrompt);
+    assert.equal(
+      all.split(enterScreen).length,
+      2,
+      "the alternate screen is entered once",
+    );
+    assert(all.trimEnd().endsWith(leaveScreen), JSON.stringify(all.slice(-80)));
+  },
+);
 
-Deno.test({
-  name: "`actors --watch` leaves the alternate screen when the node refuses it",
-  ignore,
-}, async () => {
-  await using host = await loneHost();
-  const node = (password: string) =>
-    NodeProcess.start(host, [
-      ...["--no-gossip", "--http", "127.0.0.1:8085"],
-      ...["--superuser", `root:${password}`],
+Deno.test(
+  inTurn({
+    name:
+      "`actors --watch` leaves the alternate screen when the node refuses it",
+    ignore,
+  }),
+  async () => {
+    await using host = await loneHost();
+    const node = (password: string) =>
+      NodeProcess.start(host, [
+        ...["--no-gossip", "--http", "127.0.0.1:8085"],
+        ...["--superuser", `root:${password}`],
+      ]);
+    const first = node("root-password");
+    await first.waitFor("node_started");
+    await using terminal = onTerminal(host, [
+      ...["actors", "--watch", "--url", "http://127.0.0.1:8085"],
+      ...["--user", "root:root-password"],
     ]);
-  const first = node("root-password");
-  await first.waitFor("node_started");
-  await using terminal = onTerminal(host, [
-    ...["actors", "--watch", "--url", "http://127.0.0.1:8085"],
-    ...["--user", "root:root-password"],
-  ]);
-  await terminal.waitFor(/8085 {2}\d+ actors/, patienceMs);
-  await first.interrupt();
-  const second = node("another-password");
-  await second.waitFor("node_started");
-  assert.equal(await exitCodeOf(terminal, patienceMs), 1);
-  const [shown, rest] = terminal.lines.join("\n").split(leaveScreen);
-  assert(shown!.includes(enterScreen));
-  assert.match(plain(rest!), /^error: Wrong user name/);
-  await second.interrupt();
-});
+    await terminal.waitFor(/8085 {2}\d+ actors/, patienceMs);
+    await first.interrupt();
+    const second = node("another-password");
+    await second.waitFor("node_started");
+    assert.equal(await exitCodeOf(terminal, patienceMs), 1);
+    const [shown, rest] = terminal.lines.join("\n").split(leaveScreen);
+    assert(shown!.includes(enterScreen));
+    assert.match(plain(rest!), /^error: Wrong user name/);
+    await second.interrupt();
+  },
+);
 
-Deno.test({
-  name: "a demo on a terminal shows no permission prompt, and ends by Ctrl+C",
-  ignore,
-}, async () => {
-  await using host = await loneHost();
-  await using terminal = onTerminal(host, ["demo"]);
-  await terminal.waitFor(/^Press Ctrl\+C/, patienceMs);
-  Deno.kill(await childOf(terminal), "SIGINT");
-  assert.equal(await exitCodeOf(terminal, patienceMs), 0);
-  const all = terminal.lines.join("\n");
-  assert.doesNotMatch(all, permissionPrompt);
-  assert(!printed(all).includes("\u001b"));
-});
+Deno.test(
+  inTurn({
+    name: "a demo on a terminal shows no permission prompt, and ends by Ctrl+C",
+    ignore,
+  }),
+  async () => {
+    await using host = await loneHost();
+    await using terminal = onTerminal(host, ["demo"]);
+    await terminal.waitFor(/^Press Ctrl\+C/, patienceMs);
+    Deno.kill(await childOf(terminal), "SIGINT");
+    assert.equal(await exitCodeOf(terminal, patienceMs), 0);
+    const all = terminal.lines.join("\n");
+    assert.doesNotMatch(all, permissionPrompt);
+    assert(!printed(all).includes("\u001b"));
+  },
+);
 
 /** Removes the escape sequence with which Deno clears its own progress. */
 function printed(all: string): string {

@@ -8,7 +8,7 @@ import { faultsOf, programOf, shortened } from "../support/programs.ts";
 import { isFullRun, scenario } from "../support/sim_scenario.ts";
 
 /** Each takes about 0.1 s of CPU time. An ordinary run has a thirty-second of them. */
-const count = isFullRun ? 2_000 : 640;
+const count = isFullRun ? 2_000 : 256;
 
 /**
  * In the first program, a node publishes more events than it remembers. In the second, two clients had the same name. In

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { needs, whereIs } from "../support/needs.ts";
+import { sampleOf } from "../support/sim_scenario.ts";
 import { bundle } from "./bundle.ts";
 
 const program = "tests/runtimes/exit_code_program";
@@ -16,13 +17,17 @@ async function codeOf(runtime: string, ...args: string[]) {
 }
 
 for (
-  const [reaction, code] of Object.entries({
-    "ignores it": 1,
-    "stops first": 0,
-    "handles it": 0,
-    "starts another": 0,
-    "sets a code": 7,
-  })
+  const [reaction, code] of sampleOf(
+    "reactions",
+    Object.entries({
+      "ignores it": 1,
+      "stops first": 0,
+      "handles it": 0,
+      "starts another": 0,
+      "sets a code": 7,
+    }),
+    2,
+  )
 ) {
   Deno.test(`when its node fails, a program that ${reaction} exits with ${code}`, async () => {
     const args = ["run", "--allow-net", `${program}.ts`, reaction];

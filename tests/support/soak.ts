@@ -9,15 +9,16 @@ import type { Skippable } from "./skips.ts";
 interface Options {
   readonly name: string;
   readonly ignore?: boolean;
+  readonly fn?: Deno.TestDefinition["fn"];
 }
 
 /** `inFullRun` for a test that also needs other programs: `Deno.test(inSoak({ name, ignore }), fn)`. */
-export function inSoak(
-  { name, ignore = false }: Options,
+export function inSoak<Given extends Options>(
+  options: Given,
   isDue: boolean = isFullRun,
-): Skippable {
-  const test = inFullRun(name, isDue);
-  return { ...test, ignore: test.ignore || ignore };
+): Given & Skippable {
+  const { name, ignore } = inFullRun(options.name, isDue);
+  return { ...options, name, ignore: ignore || (options.ignore ?? false) };
 }
 
 /**
@@ -27,7 +28,7 @@ export function inSoak(
 export function takingTurns(
   group: string,
   period: number,
-): (options: Options) => Skippable {
+): <Given extends Options>(options: Given) => Given & Skippable {
   const turns = someOf(group, Array.from({ length: period }, (_, at) => at));
   let count = 0;
   return (options) => inSoak(options, turns.includes(count++ % period));

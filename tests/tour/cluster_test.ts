@@ -6,6 +6,7 @@ import { Cluster } from "../../docs/tour/cluster.ts";
 import { story } from "../../docs/tour/page/story.ts";
 import type { ClusterView } from "../../docs/tour/view.ts";
 import { isFullRun } from "../support/sim_scenario.ts";
+import { takingTurns } from "../support/soak.ts";
 
 const steps = [
   { atMs: 4_000, what: "grind" },
@@ -14,6 +15,9 @@ const steps = [
   { atMs: 30_000, what: "heal" },
   { atMs: 31_000, what: "lose", to: "33" },
 ];
+
+/** The gate has the undisturbed story, and one of these disturbed ones. */
+const inTurn = takingTurns("tour cluster", 2);
 
 Deno.test("a run depends on its seed and steps, not on its speed", async () => {
   const run = async (seed: number, sliceMs: number) => {
@@ -60,25 +64,31 @@ Deno.test("every step of the story shows its result, whatever the seed", async (
   }, (seed) => `#${textOfRun({ seed, steps: cluster.steps })}`);
 });
 
-Deno.test("the story goes on, whatever the visitor has done to the grinder's node", async () => {
-  const cluster = new Cluster({ seed: 4 });
-  await cluster.advance(3_000);
-  const acts = story.filter(({ chart }) => chart === "grinder")
-    .flatMap(({ acts }) => acts);
-  for (const disturbedMs of [0, 1_500]) {
-    for (const { label, what, to, result } of acts) {
-      const before = cluster.view();
-      if (disturbedMs === 0) cluster.do("kill", "south");
-      cluster.do(what, to);
-      await cluster.advance(disturbedMs);
-      if (disturbedMs > 0) cluster.do("kill", "south");
-      await until(cluster, (now) => result(now, before) !== undefined, {
-        limitMs: 40_000,
-        what: label,
-      });
+Deno.test(
+  inTurn({
+    name:
+      "the story goes on, whatever the visitor has done to the grinder's node",
+  }),
+  async () => {
+    const cluster = new Cluster({ seed: 4 });
+    await cluster.advance(3_000);
+    const acts = story.filter(({ chart }) => chart === "grinder")
+      .flatMap(({ acts }) => acts);
+    for (const disturbedMs of [0, 1_500]) {
+      for (const { label, what, to, result } of acts) {
+        const before = cluster.view();
+        if (disturbedMs === 0) cluster.do("kill", "south");
+        cluster.do(what, to);
+        await cluster.advance(disturbedMs);
+        if (disturbedMs > 0) cluster.do("kill", "south");
+        await until(cluster, (now) => result(now, before) !== undefined, {
+          limitMs: 40_000,
+          what: label,
+        });
+      }
     }
-  }
-});
+  },
+);
 
 Deno.test("a machine that throws at its start is news, and the cluster works", async () => {
   const own = setup({
@@ -131,13 +141,21 @@ async function until(
   }
 }
 
-Deno.test("each step of the story has a result, even if the page looks only minutes later", async () => {
-  const cluster = new Cluster({ seed: 3 });
-  await cluster.advance(10_000);
-  for (const { label, what, to, result } of story.flatMap(({ acts }) => acts)) {
-    const before = cluster.view();
-    cluster.do(what, to);
-    await cluster.advance(120_000);
-    assert(result(cluster.view(), before), label);
-  }
-});
+Deno.test(
+  inTurn({
+    name:
+      "each step of the story has a result, even if the page looks only minutes later",
+  }),
+  async () => {
+    const cluster = new Cluster({ seed: 3 });
+    await cluster.advance(10_000);
+    for (
+      const { label, what, to, result } of story.flatMap(({ acts }) => acts)
+    ) {
+      const before = cluster.view();
+      cluster.do(what, to);
+      await cluster.advance(120_000);
+      assert(result(cluster.view(), before), label);
+    }
+  },
+);
