@@ -12,7 +12,7 @@ import { fromList } from "rookery/durable";
 import { SeededRandom } from "rookery/sim";
 import { assign, createMachine } from "xstate";
 import { SavingNodes } from "../keyed/saved/nodes.ts";
-import { isFullRun, scenario } from "../support/sim_scenario.ts";
+import { isFullRun, scenario, someOf } from "../support/sim_scenario.ts";
 
 /** The names of the three phases. Version 2 renames two of them, and version 3 swaps two names. */
 const phases: Record<string, readonly string[]> = {
@@ -237,7 +237,7 @@ async function trial(seed: number, isSaved: boolean, size: number) {
   }
 }
 
-for (const isSaved of [false, true]) {
+for (const isSaved of someOf("deployed lists", [false, true])) {
   for (const size of isFullRun ? [8, 130] : [8]) {
     const kind = isSaved ? "saved" : "durable";
     scenario(

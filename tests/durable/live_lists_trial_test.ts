@@ -15,7 +15,7 @@ import {
 } from "rookery/durable";
 import { simulation } from "rookery/sim";
 import { assign, createMachine } from "xstate";
-import { scenario } from "../support/sim_scenario.ts";
+import { scenario, someOf } from "../support/sim_scenario.ts";
 import {
   delayBy,
   failure,
@@ -279,14 +279,10 @@ async function trial(seed: number, isSaved: boolean): Promise<void> {
   assert.deepEqual(wrong, []);
 }
 
-scenario(
-  "live lists of durable actors equal fresh reads",
-  (seed) => trial(seed, false),
-  { count: 12 },
-);
-
-scenario(
-  "live lists of saved actors equal fresh reads",
-  (seed) => trial(seed, true),
-  { count: 12 },
-);
+for (const kind of someOf("live lists", ["durable", "saved"])) {
+  scenario(
+    `live lists of ${kind} actors equal fresh reads`,
+    (seed) => trial(seed, kind === "saved"),
+    { count: 12 },
+  );
+}

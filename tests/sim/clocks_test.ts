@@ -15,7 +15,7 @@ import {
 } from "../support/overlay_cluster.ts";
 import { cluster, isComplete, type Member } from "../support/sim_cluster.ts";
 import { connecting, isMesh } from "../support/sim_distribution.ts";
-import { scenario } from "../support/sim_scenario.ts";
+import { isFullRun, scenario } from "../support/sim_scenario.ts";
 
 const hourMs = 3_600_000;
 
@@ -62,7 +62,7 @@ scenario(
 scenario(
   "a node that slept for ten minutes doesn't report silent peers when it wakes, and returns",
   async (seed) => {
-    await using formed = await overlayCluster(4, { seed });
+    await using formed = await overlayCluster(isFullRun ? 4 : 3, { seed });
     const { sim, nodes } = formed;
     sim.advance(6_000 + sim.random.next() * 2_000);
     const sleeper = nodes[0]!;

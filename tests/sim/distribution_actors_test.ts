@@ -14,6 +14,7 @@ import {
   connecting,
   isMesh,
 } from "../support/sim_distribution.ts";
+import { isFullRun } from "../support/sim_scenario.ts";
 
 type Own = { type: "boom"; error: Error };
 
@@ -71,7 +72,7 @@ async function mesh(count: number, seed: number): Promise<Cluster> {
 }
 
 Deno.test("actors can call, cast to, monitor and link actors of another node", async () => {
-  await forEachSeed(10, async (seed) => {
+  await forEachSeed(isFullRun ? 10 : 3, async (seed) => {
     await using joined = await mesh(2, seed);
     const [a, b] = joined.members;
     const near = a.node.erlang.spawn("near", keeper, { trapExit: true });
@@ -118,7 +119,7 @@ Deno.test("a message to a node without a connection connects first", async () =>
 });
 
 Deno.test("a call repeated after a failed connection gets the result of the new attempt", async () => {
-  await forEachSeed(5, async (seed) => {
+  await forEachSeed(isFullRun ? 5 : 1, async (seed) => {
     await using joined = await cluster(2, { seed }, configuredOnly());
     const [a, b] = joined.members;
     const { network } = joined.sim;
@@ -150,7 +151,7 @@ Deno.test("a call repeated after a failed connection gets the result of the new 
 });
 
 Deno.test("losing a node ends calls, links and monitors, and removes its group members until it returns", async () => {
-  await forEachSeed(5, async (seed) => {
+  await forEachSeed(isFullRun ? 5 : 1, async (seed) => {
     await using joined = await mesh(3, seed);
     const [a, b, c] = joined.members;
     const near = a.node.erlang.spawn("near", keeper, { trapExit: true });

@@ -14,12 +14,14 @@ import {
   nodeChanges,
   nodesOf,
 } from "../support/sim_distribution.ts";
-import { scenario } from "../support/sim_scenario.ts";
+import { isFullRun, scenario } from "../support/sim_scenario.ts";
+
+const nodeCount = isFullRun ? 8 : 5;
 
 scenario(
-  "8 nodes that discover each other are connected within one heartbeat interval",
+  `${nodeCount} nodes that discover each other are connected within one heartbeat interval`,
   async (seed) => {
-    await using formed = await cluster(8, { seed }, connecting());
+    await using formed = await cluster(nodeCount, { seed }, connecting());
     formed.sim.advance(heartbeatMsMax + 1_000);
     assert.ok(isMesh(formed), "a connection is missing");
     // Ticks continue, so no node counts as lost.

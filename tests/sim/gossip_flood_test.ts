@@ -15,7 +15,7 @@ import {
   known,
   reported,
 } from "../support/sim_cluster.ts";
-import { scenario } from "../support/sim_scenario.ts";
+import { isFullRun, scenario } from "../support/sim_scenario.ts";
 import vectors from "../vectors/libcluster.json" with { type: "json" };
 
 const madeUpNames = 10_000;
@@ -33,7 +33,7 @@ const packets = [
 scenario(
   "a flood of hostile packets and made-up names doesn't affect known peers",
   async (seed) => {
-    await using formed = await cluster(5, { seed });
+    await using formed = await cluster(isFullRun ? 5 : 3, { seed });
     const { sim, members } = formed;
     flood(sim);
     sim.advance(60_000);

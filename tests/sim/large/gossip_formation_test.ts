@@ -1,5 +1,5 @@
 /**
- * Fifty production nodes discover each other.
+ * Many production nodes discover each other.
  *
  * @module
  */
@@ -12,12 +12,12 @@ import {
   known,
   reported,
 } from "../../support/sim_cluster.ts";
-import { scenario } from "../../support/sim_scenario.ts";
+import { isFullRun, scenario } from "../../support/sim_scenario.ts";
 
-const nodes = 50;
+const nodes = isFullRun ? 50 : 25;
 
 scenario(
-  "50 nodes discover each other within one heartbeat interval plus the delay",
+  `${nodes} nodes discover each other within one heartbeat interval plus the delay`,
   async (seed) => {
     await using formed = await cluster(nodes, { seed });
     formed.sim.advance(heartbeatMsMax + LAN.delayMsMax);
@@ -30,7 +30,7 @@ scenario(
 );
 
 scenario(
-  "50 nodes discover each other within a minute at 20 % loss",
+  `${nodes} nodes discover each other within a minute at 20 % loss`,
   async (seed) => {
     const conditions = {
       lossRate: 0.2,

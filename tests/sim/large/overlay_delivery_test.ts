@@ -2,13 +2,13 @@ import assert from "node:assert/strict";
 import { startNode } from "../../../mod.ts";
 import { simulation } from "../../../src/sim/mod.ts";
 import { gathered } from "../../overlays/worlds.ts";
-import { isFullRun, scenario } from "../../support/sim_scenario.ts";
+import { isFullRun, scenario, someOf } from "../../support/sim_scenario.ts";
 
 const symmetric_key = "32 random characters, not a word";
 const count = isFullRun ? 100 : 35;
 const types = Array.from({ length: 1_000 }, (_, n) => `sensor/${n}`);
 
-for (const kind of ["multicast", "unicast"]) {
+for (const kind of someOf("large overlays", ["multicast", "unicast"])) {
   scenario(
     `${count} ${kind} nodes with 1,000 types deliver everything in order`,
     async (seed) => {

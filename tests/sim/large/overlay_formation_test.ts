@@ -12,7 +12,7 @@ import {
 } from "../../support/overlay_cluster.ts";
 import { isFullRun, scenario } from "../../support/sim_scenario.ts";
 
-const nodeCount = isFullRun ? 100 : 40;
+const nodeCount = isFullRun ? 100 : 20;
 
 scenario(
   `${nodeCount} nodes of an overlay find each other at 10 % loss`,

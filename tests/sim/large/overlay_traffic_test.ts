@@ -12,7 +12,7 @@ import {
 import { isFullRun, scenario } from "../../support/sim_scenario.ts";
 
 const roundMs = 2_000;
-const nodeCount = isFullRun ? 100 : 40;
+const nodeCount = isFullRun ? 100 : 24;
 
 /** Traffic of a node from the second round on. */
 interface Traffic {
