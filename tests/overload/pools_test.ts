@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { outcomeOf, startCluster, tally } from "./cluster.ts";
+import { outcomeOf, paced, startCluster, tally } from "./cluster.ts";
 
 Deno.test("a slow moment starts no flood for a pool of workers over many durable keys", async () => {
   const cluster = await startCluster({ isLocal: true });
@@ -16,4 +16,41 @@ Deno.test("a slow moment starts no flood for a pool of workers over many durable
   };
   await sim.settle(Promise.all(Array.from({ length: 40 }, worker)));
   assert(tally(outcomes).answered! >= 260, JSON.stringify(tally(outcomes)));
+});
+
+for (const [type, isLocal] of [["work", true], ["cpu", false]] as const) {
+  Deno.test(`a pool of workers gets no busy once its actor is quick again: ${type}`, async () => {
+    const cluster = await startCluster({ isLocal });
+    const { sim, sleep, now } = cluster, outcomes: string[] = [];
+    let startMs = Infinity;
+    const isBetween = (fromMs: number, toMs: number) =>
+      now() >= startMs + fromMs && now() < startMs + toMs;
+    const stepMs = () => isBetween(4_000, 16_000) ? 600 : 100;
+    const [shop] = await cluster.run("named", cluster.shop(stepMs));
+    startMs = now();
+    const worker = async (_: unknown, n: number) => {
+      await sleep(100 * n);
+      while (isBetween(0, 28_000)) {
+        const isCounted = isBetween(24_000, Infinity);
+        const outcome = await outcomeOf(shop.ask({ type, n }));
+        if (isCounted) outcomes.push(outcome);
+      }
+    };
+    await sim.settle(Promise.all(Array.from({ length: 20 }, worker)));
+    assert.deepEqual(new Set(outcomes), new Set(["answered"]));
+  });
+}
+
+Deno.test("an excess that follows a far larger burst still keeps the line short", async () => {
+  const cluster = await startCluster({ isLocal: true }), waitsMs: number[] = [];
+  const [shop] = await cluster.run("named", cluster.shop(100));
+  const ask = (n: number) =>
+    shop.ask({ type: "work", n }, { timeoutMs: 2_000 });
+  for (let n = 0; n < 400; n++) void outcomeOf(ask(n));
+  await paced(cluster, 120, 50, async (n) => {
+    const sinceMs = cluster.now();
+    await ask(n);
+    if (n >= 60) waitsMs.push(cluster.now() - sinceMs);
+  });
+  assert(waitsMs.length > 20 && Math.max(...waitsMs) < 800, `${waitsMs}`);
 });

@@ -79,7 +79,8 @@ export class SharedShedding {
     for (const { id, items } of actors) {
       if (loads.isShared(id)) line.push(...items.filter(isOpen));
     }
-    shared.floodShare = line.length < CAPPED_LENGTH ? FLOOD_SHARE : 0;
+    shared.floodShare = FLOOD_SHARE;
+    shared.isCapped = line.length >= CAPPED_LENGTH;
     for (const item of shared.shed(line, deadlineOf, wallMs)) {
       item.shedBy = shared;
     }

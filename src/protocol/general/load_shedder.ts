@@ -8,8 +8,9 @@
  * 2. If events then still come faster than they are served, the line is flooded. It stays short, and refuses the asks that
  *    would wait for long. This resembles CoDel, whose fixed target would refuse a burst of patient callers without the proof.
  *
- * A flood begins only in a line that has grown. A pool of workers fills its line at once, and then replaces each ask that ends.
- * It would answer each refusal with another ask, and so keep up a flood that a single slow moment has started.
+ * A flood begins only in a line that has grown since its asks last had half of their time left. A pool of workers replaces
+ * each ask that ends, so its line may slow down, but doesn't grow. It would answer each refusal with another ask, and so keep up
+ * a flood for good.
  *
  * A turn is the time that the line needs for one event. A forecast expects the usual turn of `Pace`. Where turns are uneven, it
  * therefore refuses little, and the time that an ask has really waited decides.
@@ -32,6 +33,9 @@ const AHEAD_MIN = 1, AHEAD_MS_MIN = 50;
 
 /** Timeouts are alike up to this multiple of each other. */
 const ALIKE = 1.2;
+
+/** So much of a pool may be outside its line: one ask, and this part of the others, up to the work of so many ms. */
+const AWAY_SHARE = 0.1, AWAY_MS = 250;
 
 /** How long a line remembers an excess: in ms, or in turns, or in batches or slow turns, if those take longer. */
 const MEMORY_MS = 1_000, MEMORY_TURNS = 10, MEMORY_BATCHES = 4;
@@ -77,6 +81,8 @@ export class LoadShedder {
   isShared = false;
   /** For a line in which some asks wait far longer than others: the part of the proven timeout that its events must take for a flood. */
   floodShare = 0;
+  /** Whether the line is as long as its senders let it get. Its length then shows nothing. */
+  isCapped = false;
   readonly #actor: string;
   readonly #listener: OverloadListener | undefined;
   readonly #pace = new Pace();
@@ -94,9 +100,11 @@ export class LoadShedder {
   #refusedAtMs = -Infinity;
   /** Asks that were made before this time may wait for long even in a flood; see `overflowed`. */
   #shortFromMs = -Infinity;
-  /** The length of the line at its first two searches. It no longer counts after a flood. */
-  #firstLength = 0;
-  #searches = 0;
+  /** The length of the line at the latest search at which all its asks had half of their time left. */
+  #timelyLength = 0;
+  /** How many more events may wait before the line has grown. */
+  #slack = 0;
+  #offeredAtMs = -Infinity;
   /** Since when the excess has made the line overflow. */
   #fullSinceMs = Infinity;
   /** The longest timeout among the asks whose callers have given up since the latest search. */
@@ -141,6 +149,7 @@ export class LoadShedder {
   /** Notes events that come to the line, whether it takes them or not. */
   offered(nowMs: number, count: number = 1): void {
     this.#advance(nowMs);
+    this.#offeredAtMs = nowMs;
     const { meanMs } = this.#pace;
     if (meanMs === Infinity) return;
     const excessMs = this.#excessMs + count * meanMs;
@@ -205,23 +214,35 @@ export class LoadShedder {
     isBatch: boolean = false,
     beside: number = 0,
   ): readonly Item[] {
-    if (this.#searches++ < 2) {
-      this.#firstLength = Math.max(this.#firstLength, lengthOf(line));
+    if (Math.abs(nowMs - this.#searchedAtMs) < SEARCH_MS) return none;
+    let length = 0, isTimely = true, isFedLate: boolean | undefined;
+    for (const item of line) {
+      const ask = deadlineOf(item);
+      if (!ask || ask.untilMs > nowMs) length++;
+      if (!ask) continue;
+      isTimely &&= !isHalfOver(ask, nowMs);
+      isFedLate = isFedLate !== false && isHalfOver(ask, this.#offeredAtMs);
     }
-    const isRecent = Math.abs(nowMs - this.#searchedAtMs) < SEARCH_MS;
-    if (isRecent || this.#pace.usualMs === Infinity) return none;
+    if (isTimely) {
+      this.#timelyLength = length;
+      this.#slack = Math.min(AWAY_SHARE * length, AWAY_MS / this.#pace.meanMs);
+    }
+    if (this.#pace.usualMs === Infinity) return none;
     this.#searchedAtMs = nowMs;
     this.#advance(nowMs);
     const provenMs = this.#proof(line, deadlineOf, nowMs);
     if (provenMs === 0) return none;
+    // It may have grown elsewhere: in a line that this one follows, or in pages without batches, whose asks all come late.
+    const hasGrown = this.#floodMs > 0 || isFedLate ||
+      length > this.#timelyLength + this.#slack + 1;
+    // From now on, the line may hold asks whose callers have given up and asked again.
+    if (!hasGrown) this.#slack = this.#timelyLength / 2;
+    const isLong = length * this.#pace.meanMs >= this.floodShare * provenMs;
     const begins = this.#provenMs === 0 && this.#hasExcess &&
-      lengthOf(line) * this.#pace.meanMs >= this.floodShare * provenMs &&
-      (lengthOf(line) > this.#firstLength ||
-        isFedLate(line, deadlineOf, nowMs));
+      (this.isCapped || hasGrown && isLong);
     if (begins) {
       this.#shortFromMs = -Infinity;
       this.#refusedAtMs = nowMs;
-      this.#firstLength = 0;
     }
     const isFlooded = this.#provenMs > 0 || begins;
     if (isFlooded) this.#provenMs = provenMs;
@@ -371,19 +392,6 @@ export function deadlineAt(
   return { limitMs, untilMs: atMs + limitMs - waitedMs };
 }
 
-/** Whether even the latest ask has waited for half of its time. The line has then grown elsewhere, as in pages without batches. */
-function isFedLate<Item>(
-  line: Iterable<Item>,
-  deadlineOf: (item: Item) => Deadline | undefined,
-  nowMs: number,
-): boolean {
-  let latest: Deadline | undefined;
-  for (const item of line) latest = deadlineOf(item) ?? latest;
-  return latest !== undefined && latest.untilMs - nowMs < latest.limitMs / 2;
-}
-
-function lengthOf(line: Iterable<unknown>): number {
-  let length = 0;
-  for (const _ of line) length++;
-  return length;
+function isHalfOver(ask: Deadline, atMs: number): boolean {
+  return ask.untilMs - atMs < ask.limitMs / 2;
 }
