@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { problemsOf } from "rookery";
-import { MemoryStore } from "rookery/durable";
+import { fromList, MemoryStore } from "rookery/durable";
 import { saved } from "../keyed/saved/nodes.ts";
 import { counter, Fleet, type FleetNode, keysUpTo } from "./fleet.ts";
 import { someOf } from "../support/sim_scenario.ts";
@@ -134,6 +134,26 @@ Deno.test("enqueue rejects while the only host uses another store, and works onc
   await fleet.sim.settle(old.node.stop());
   await fleet.pass(6_000);
   assert.deepEqual(await addToAll(fleet, web), Array(20).fill(2));
+});
+
+Deno.test("a search rejects while the only host uses another store, and works once one has this store", async () => {
+  const fleet = new Fleet(true), web = await fleet.start({ hosts: false });
+  await fleet.start({ durable: { store: new MemoryStore() } });
+  await addToAll(fleet, web);
+  const node: any = web.node, message = /hosts of counter use another store/;
+  await assert.rejects(fleet.sim.settle(node.list("counter")), message);
+  await assert.rejects(fleet.sim.settle(node.count("counter")), message);
+  const options = { store: false, idleMs: 60_000 };
+  node.host("all", fromList("counter", () => ({})), options);
+  const look = async () => {
+    await fleet.pass(4_000);
+    return await fleet.sim.settle<any>(node.actor("all", "1").snapshot());
+  };
+  await look();
+  assert.match((await look()).context.error, message);
+  await fleet.start();
+  assert.equal((await look()).value, "live");
+  assert.equal(await fleet.sim.settle(node.count("counter")), 0);
 });
 
 Deno.test("enqueue goes on rejecting while the host on another store is away, until one has this store", async () => {

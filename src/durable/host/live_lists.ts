@@ -51,8 +51,8 @@ export interface ListSource {
   readonly limitMs: number;
   /** Runs a function outside the async context of its caller. */
   forAll(run: () => void): void;
-  /** @throws {TypeError} If the type is known to be neither durable nor saved. */
-  needRows(type: string): void;
+  /** @throws {TypeError} If the type is known to have no rows in this store. */
+  needRows(type: string): Promise<unknown>;
   warn(message: string): void;
 }
 
@@ -189,7 +189,7 @@ class LiveLists implements ChangeListener {
     const onlyCounts = options.limit === 0;
     while (list.state === state) {
       state.isOutdated = false;
-      needRows(type);
+      await this.#inTime(needRows(type));
       const page = await this.#inTime(
         lists.search(type, {
           ...options,
