@@ -1,3 +1,4 @@
+// deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
 import { problemsOf } from "rookery";
 import { fromList, MemoryStore } from "rookery/durable";
