@@ -169,6 +169,18 @@ Deno.test("large events don't travel again after each turn", async () => {
   assert(travelled <= 500, `${travelled} events`);
 });
 
+Deno.test("the answers to very large events are hardly later than their turns", async () => {
+  const cluster = new DurableCluster(), { host } = await cluster.startShop(20);
+  const hot = host.node.actor("shop", "hot"), startMs = cluster.now();
+  const text = "x".repeat(500_000);
+  const asks = upTo(40).map(async (n) => {
+    assert.equal(await hot.ask({ type: "cpu", n, text }), n);
+    return cluster.now() - startMs;
+  });
+  const tookMs = await cluster.sim.settle(Promise.all(asks));
+  assert.deepEqual(tookMs.filter((ms, n) => ms > 20.5 * n + 400), []);
+});
+
 Deno.test("the answers before a deletion arrive, although their actor has left the memory", async () => {
   const cluster = new DurableCluster({ delayMs: 80 });
   const { hot } = await cluster.startShop(20);
