@@ -656,6 +656,29 @@ testPages(
   ["alone"],
 );
 
+Deno.test("a durable actor that is full of the smallest asks of pages is busy, and reports no error", async () => {
+  await using cluster = new Cluster("durable", { connectsDirectly: true });
+  const site = new Site(cluster, "socket");
+  using _ = { [Symbol.dispose]: () => site.close() };
+  const start = cluster.start.bind(cluster);
+  cluster.start = () => start({ durable: { state_bytes_max: 1_024 } });
+  await site.start();
+  // The server on the actor's own node keeps the stored times whole, and so short.
+  site.server = 1;
+  const { actor } = await site.page();
+  const asks = upTo(24).map(() =>
+    outcomeOf(actor.ask({ type: "buy" }).then(() => "bought"))
+  );
+  await cluster.advance(1_000);
+  assert.equal((await cluster.settle(site.own.waiting())).postponed, 17);
+  await site.open();
+  assert.deepEqual(site.errors, []);
+  assert.deepEqual(
+    new Set(await cluster.settle(Promise.all(asks))),
+    new Set(["bought"]),
+  );
+});
+
 /** Runs a test with a durable shop. `receipts` has each receipt that a commit has written. */
 async function withReceipts(
   way: Way,
