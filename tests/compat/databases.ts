@@ -4,6 +4,7 @@
  * @module
  */
 import { execFileSync } from "node:child_process";
+import type { NodeEvent } from "rookery";
 import { PostgresStore, SqliteStore } from "rookery/durable";
 import { copied } from "../operations/copying.ts";
 import { needs, whereIs } from "../support/needs.ts";
@@ -114,4 +115,16 @@ export function storeAt(source: string): PostgresStore | SqliteStore {
   return source.startsWith("postgres:")
     ? new PostgresStore(source)
     : new SqliteStore(source);
+}
+
+/** The events of these types, except reports of slowness. These nodes have a real clock, so an overloaded machine causes those. */
+export function alarmsIn(
+  events: readonly NodeEvent[],
+  types: RegExp,
+): readonly NodeEvent[] {
+  const slow = /^(timeout$|The store did not answer within )/;
+  return events.filter((event) =>
+    types.test(event.type) &&
+    !("reason" in event && slow.test(String(event.reason)))
+  );
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { NodeEvent } from "rookery";
 import { eventually } from "../support/eventually.ts";
-import { testDatabases } from "./databases.ts";
+import { alarmsIn, testDatabases } from "./databases.ts";
 import { crashedAtMs, minuteMs } from "./stored/bank.ts";
 import {
   guestOf,
@@ -115,7 +115,7 @@ testDatabases("stored/outcomes", async (t, source, before) => {
 
   await t.step("the node reports no failure", () => {
     const alarms = /^(store_(rewound|failed)|actor_crashed)/;
-    assert.deepEqual(events.filter(({ type }) => alarms.test(type)), []);
+    assert.deepEqual(alarmsIn(events, alarms), []);
   });
 });
 

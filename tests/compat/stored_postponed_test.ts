@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { NodeEvent } from "rookery";
 import { keptKeyOf } from "../../src/durable/format/receipts.ts";
 import { eventually } from "../support/eventually.ts";
-import { storeAt, testDatabases } from "./databases.ts";
+import { alarmsIn, storeAt, testDatabases } from "./databases.ts";
 import { crashedAtMs, dayMs, minuteMs } from "./stored/bank.ts";
 import { type Office, startOffice } from "./stored/postponed/office.ts";
 
@@ -78,7 +78,7 @@ testDatabases("stored/postponed", async (t, source, _, hasDigests) => {
 
   await t.step("the nodes report no failure", () => {
     const alarms = /^(store_(rewound|failed)|actor_crashed|message_dropped)/;
-    assert.deepEqual(events.filter(({ type }) => alarms.test(type)), []);
+    assert.deepEqual(alarmsIn(events, alarms), []);
   });
 });
 

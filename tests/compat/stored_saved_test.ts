@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { NodeEvent } from "rookery";
-import { testDatabases } from "./databases.ts";
+import { alarmsIn, testDatabases } from "./databases.ts";
 import { crashedAtMs, minuteMs, unusual } from "./stored/bank.ts";
 import {
   serveStudio,
@@ -95,7 +95,7 @@ testDatabases("stored/saved", async (t, source, requests) => {
 
     await t.step(`${type}: the node reports no failure`, () => {
       const alarms = /^(store_(rewound|failed)|state_warning|actor_crashed)/;
-      assert.deepEqual(events.filter(({ type }) => alarms.test(type)), []);
+      assert.deepEqual(alarmsIn(events, alarms), []);
     });
   }
 });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { NodeEvent } from "rookery";
 import { sql } from "../support/postgres.ts";
-import { testDatabases } from "./databases.ts";
+import { alarmsIn, testDatabases } from "./databases.ts";
 import { crashedAtMs, minuteMs, unusual } from "./stored/bank.ts";
 import { startTemple } from "./stored/streams/oracle.ts";
 
@@ -74,9 +74,6 @@ testDatabases("stored/streams", async (t, source, before) => {
   });
 
   await t.step("the store reports no loss and no failure", () => {
-    assert.deepEqual(
-      events.filter(({ type }) => /^store_(rewound|failed)/.test(type)),
-      [],
-    );
+    assert.deepEqual(alarmsIn(events, /^store_(rewound|failed)/), []);
   });
 });

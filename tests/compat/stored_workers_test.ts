@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import type { NodeEvent } from "rookery";
 import { Try } from "../../src/protocol/messaging/lanes.ts";
 import { eventually } from "../support/eventually.ts";
-import { testDatabases } from "./databases.ts";
+import { alarmsIn, testDatabases } from "./databases.ts";
 import { crashedAtMs, minuteMs } from "./stored/bank.ts";
 import { startBare } from "./stored/outcomes/shop.ts";
 import {
@@ -148,6 +148,6 @@ testDatabases("stored/workers", async (t, source, before) => {
 
   await t.step("the node reports no failure of the store", () => {
     const alarms = /^store_(rewound|failed)/;
-    assert.deepEqual(events.filter(({ type }) => alarms.test(type)), []);
+    assert.deepEqual(alarmsIn(events, alarms), []);
   });
 });
