@@ -41,16 +41,19 @@ for (const [type, isLocal] of [["work", true], ["cpu", false]] as const) {
   });
 }
 
-Deno.test("an excess that follows a far larger burst still keeps the line short", async () => {
-  const cluster = await startCluster({ isLocal: true }), waitsMs: number[] = [];
-  const [shop] = await cluster.run("named", cluster.shop(100));
-  const ask = (n: number) =>
-    shop.ask({ type: "work", n }, { timeoutMs: 2_000 });
-  for (let n = 0; n < 400; n++) void outcomeOf(ask(n));
-  await paced(cluster, 120, 50, async (n) => {
-    const sinceMs = cluster.now();
-    await ask(n);
-    if (n >= 60) waitsMs.push(cluster.now() - sinceMs);
+for (const [burst, gapMs] of [[400, 50], [60, 80]] as const) {
+  Deno.test(`an ask each ${gapMs} ms after a burst of ${burst} still keeps the line short`, async () => {
+    const cluster = await startCluster({ isLocal: true });
+    const [shop] = await cluster.run("named", cluster.shop(100));
+    const waitsMs: number[] = [];
+    const ask = (n: number) =>
+      shop.ask({ type: "work", n }, { timeoutMs: 2_000 });
+    for (let n = 0; n < burst; n++) void outcomeOf(ask(n));
+    await paced(cluster, 120, gapMs, async (n) => {
+      const sinceMs = cluster.now();
+      await ask(n);
+      if (n >= 60) waitsMs.push(cluster.now() - sinceMs);
+    });
+    assert(waitsMs.length > 20 && Math.max(...waitsMs) < 800, `${waitsMs}`);
   });
-  assert(waitsMs.length > 20 && Math.max(...waitsMs) < 800, `${waitsMs}`);
-});
+}

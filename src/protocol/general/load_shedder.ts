@@ -37,6 +37,9 @@ const ALIKE = 1.2;
 /** So much of a pool may be outside its line: one ask, and this part of the others, up to the work of so many ms. */
 const AWAY_SHARE = 0.1, AWAY_MS = 250;
 
+/** A line with work for this part of a timeout looks timely only while its asks are new. Its length then shows no pool. */
+const BURST_SHARE = 0.75;
+
 /** How long a line remembers an excess: in ms, or in turns, or in batches or slow turns, if those take longer. */
 const MEMORY_MS = 1_000, MEMORY_TURNS = 10, MEMORY_BATCHES = 4;
 
@@ -100,7 +103,7 @@ export class LoadShedder {
   #refusedAtMs = -Infinity;
   /** Asks that were made before this time may wait for long even in a flood; see `overflowed`. */
   #shortFromMs = -Infinity;
-  /** The length of the line at the latest search at which all its asks had half of their time left. */
+  /** The length of the line at the latest search at which all its asks had half of their time left, and were no burst. */
   #timelyLength = 0;
   /** How many more events may wait before the line has grown. */
   #slack = 0;
@@ -215,19 +218,21 @@ export class LoadShedder {
     beside: number = 0,
   ): readonly Item[] {
     if (Math.abs(nowMs - this.#searchedAtMs) < SEARCH_MS) return none;
+    const { usualMs, meanMs } = this.#pace, isKnown = usualMs < Infinity;
     let length = 0, isTimely = true, isFedLate: boolean | undefined;
     for (const item of line) {
       const ask = deadlineOf(item);
       if (!ask || ask.untilMs > nowMs) length++;
       if (!ask) continue;
-      isTimely &&= !isHalfOver(ask, nowMs);
+      const isBurst = isKnown && length * usualMs > BURST_SHARE * ask.limitMs;
+      isTimely &&= !isBurst && !isHalfOver(ask, nowMs);
       isFedLate = isFedLate !== false && isHalfOver(ask, this.#offeredAtMs);
     }
     if (isTimely) {
       this.#timelyLength = length;
-      this.#slack = Math.min(AWAY_SHARE * length, AWAY_MS / this.#pace.meanMs);
+      this.#slack = Math.min(AWAY_SHARE * length, AWAY_MS / meanMs);
     }
-    if (this.#pace.usualMs === Infinity) return none;
+    if (!isKnown) return none;
     this.#searchedAtMs = nowMs;
     this.#advance(nowMs);
     const provenMs = this.#proof(line, deadlineOf, nowMs);
@@ -235,9 +240,11 @@ export class LoadShedder {
     // It may have grown elsewhere: in a line that this one follows, or in pages without batches, whose asks all come late.
     const hasGrown = this.#floodMs > 0 || isFedLate ||
       length > this.#timelyLength + this.#slack + 1;
+    // Refusals may shorten the line before its excess shows.
+    if (hasGrown) this.#timelyLength = 0;
     // From now on, the line may hold asks whose callers have given up and asked again.
-    if (!hasGrown) this.#slack = this.#timelyLength / 2;
-    const isLong = length * this.#pace.meanMs >= this.floodShare * provenMs;
+    this.#slack = this.#timelyLength / 2;
+    const isLong = length * meanMs >= this.floodShare * provenMs;
     const begins = this.#provenMs === 0 && this.#hasExcess &&
       (this.isCapped || hasGrown && isLong);
     if (begins) {
