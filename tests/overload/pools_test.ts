@@ -18,7 +18,8 @@ Deno.test("a slow moment starts no flood for a pool of workers over many durable
   assert(tally(outcomes).answered! >= 260, JSON.stringify(tally(outcomes)));
 });
 
-for (const [type, isLocal] of [["work", true], ["cpu", false]] as const) {
+const pools = [["work", true, 45], ["cpu", false, 20]] as const;
+for (const [type, isLocal, size] of pools) {
   Deno.test(`a pool of workers gets no busy once its actor is quick again: ${type}`, async () => {
     const cluster = await startCluster({ isLocal });
     const { sim, sleep, now } = cluster, outcomes: string[] = [];
@@ -29,14 +30,14 @@ for (const [type, isLocal] of [["work", true], ["cpu", false]] as const) {
     const [shop] = await cluster.run("named", cluster.shop(stepMs));
     startMs = now();
     const worker = async (_: unknown, n: number) => {
-      await sleep(100 * n);
+      await sleep(2_000 * n / size);
       while (isBetween(0, 28_000)) {
         const isCounted = isBetween(24_000, Infinity);
         const outcome = await outcomeOf(shop.ask({ type, n }));
         if (isCounted) outcomes.push(outcome);
       }
     };
-    await sim.settle(Promise.all(Array.from({ length: 20 }, worker)));
+    await sim.settle(Promise.all(Array.from({ length: size }, worker)));
     assert.deepEqual(new Set(outcomes), new Set(["answered"]));
   });
 }

@@ -37,9 +37,6 @@ const ALIKE = 1.2;
 /** So much of a pool may be outside its line: one ask, and this part of the others, up to the work of so many ms. */
 const AWAY_SHARE = 0.1, AWAY_MS = 250;
 
-/** A line with work for this part of a timeout looks timely only while its asks are new. Its length then shows no pool. */
-const BURST_SHARE = 0.75;
-
 /** How long a line remembers an excess: in ms, or in turns, or in batches or slow turns, if those take longer. */
 const MEMORY_MS = 1_000, MEMORY_TURNS = 10, MEMORY_BATCHES = 4;
 
@@ -224,7 +221,8 @@ export class LoadShedder {
       const ask = deadlineOf(item);
       if (!ask || ask.untilMs > nowMs) length++;
       if (!ask) continue;
-      const isBurst = isKnown && length * usualMs > BURST_SHARE * ask.limitMs;
+      // Such a line looks timely only while its asks are new.
+      const isBurst = isKnown && length * usualMs > ask.limitMs;
       isTimely &&= !isBurst && !isHalfOver(ask, nowMs);
       isFedLate = isFedLate !== false && isHalfOver(ask, this.#offeredAtMs);
     }
