@@ -661,7 +661,8 @@ Deno.test("a durable actor that is full of the smallest asks of pages is busy, a
   const site = new Site(cluster, "socket");
   using _ = { [Symbol.dispose]: () => site.close() };
   const start = cluster.start.bind(cluster);
-  cluster.start = () => start({ durable: { state_bytes_max: 1_024 } });
+  // The cluster adds the store.
+  cluster.start = () => start({ durable: { state_bytes_max: 1_024 } } as never);
   await site.start();
   // The server on the actor's own node keeps the stored times whole, and so short.
   site.server = 1;
