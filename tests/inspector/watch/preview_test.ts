@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { defineOverlay, fromHandlers, publishTo, registerClass } from "rookery";
 import { inspect } from "node:util";
 import {
+  Actor,
   type AnyStateMachine,
   assign,
   createActor,
@@ -167,7 +168,8 @@ Deno.test("a preview changes no actor, whatever a guard or an assign changes in 
     [(it) => Object(it.child.getSnapshot().context).seen.push("x"), []],
     [(it) => assert(it.child.getSnapshot().matches({})), []],
     [(it) => it.child.send({ type: "note" }), uses("send of an actor")],
-    [(it) => it.child.subscribe({}), uses("Actor.subscribe")],
+    // A bundler may rename the class.
+    [(it) => it.child.subscribe({}), uses(`${Actor.name}.subscribe`)],
     [(it) => it.hidden.add(), uses("Hidden.add")],
     [(it) => it.inherited.add(), uses("Inherited.add")],
     [(it) => it.weak.add(Tally), uses("WeakSet.add")],
