@@ -37,6 +37,19 @@ Deno.test("a late answer to an attempt that was given up starts no second batch 
   assert.deepEqual([attempts.length, log], [3, ["1 done"]]);
 });
 
+Deno.test("only an attempt that follows an unanswered one is marked as repeated", async () => {
+  const { clock, attempts, send } = setUp();
+  send(1);
+  await clock.advanceAsync(6_000);
+  send(2);
+  attempts[1]!.resolve([{ type: "done" }]);
+  await clock.advanceAsync(100);
+  assert.deepEqual(
+    attempts.map(({ messages, isRepeated }) => [messages[0]!.n, isRepeated]),
+    [[1, undefined], [1, true], [2, undefined]],
+  );
+});
+
 Deno.test("outboxes have slots of their own, in which senders take turns", async () => {
   const { clock, attempts, send } = setUp();
   for (let n = 0; n < 500; n++) {

@@ -72,6 +72,22 @@ Deno.test("a line that has taken fewer than four turns refuses nothing", () => {
   assert.deepEqual(shed(shedder, [undefined, ask(3_000)], 2_900), []);
 });
 
+Deno.test("a line is searched once in 20 ms, or at once after the clock was set back", () => {
+  const line = [undefined, ask(3_000)], shedder = moving(2_845);
+  assert.deepEqual(shed(shedder, line, 2_845), []);
+  assert.deepEqual(shed(shedder, line, 2_864), []);
+  assert.deepEqual(shed(shedder, line, 2_865), [1]);
+  assert.deepEqual(shed(shedder, [undefined, ask(1_000)], 900), [1]);
+});
+
+Deno.test("a line is searched as soon as its fourth turn has ended", () => {
+  const line = [undefined, ask(3_000)], shedder = new LoadShedder("shop");
+  for (const nowMs of [2_600, 2_700, 2_800]) shedder.took(nowMs, nowMs - 100);
+  assert.deepEqual(shed(shedder, line, 2_895), []);
+  shedder.took(2_900, 2_800);
+  assert.deepEqual(shed(shedder, line, 2_900), [1]);
+});
+
 Deno.test("the ask that has its turn proves nothing", () => {
   assert.deepEqual(shed(moving(2_990), [ask(3_000)], 2_990), []);
 });
