@@ -32,7 +32,9 @@ testDatabases("stored/journals", async (t, source) => {
     await assert.rejects(trip("late").result(patient), /without calling "pay"/);
     await trip("late").retry(patient);
     assert.equal(await trip("late").result(patient), "too late");
-    await assert.rejects(buy("closed"), /without calling its first step/);
+    // 0.14.0 didn't store the name of a handler's first step.
+    const begun = t.name.includes("a1ac1bda") ? "its first step" : '"charge"';
+    await assert.rejects(buy("closed"), RegExp(`without calling ${begun}`));
     await node.actor("seat", "closed").retry(patient);
     await assert.rejects(buy("closed"), { reason: "closed" });
   });
