@@ -72,6 +72,39 @@ Deno.test("a line that has taken fewer than four turns refuses nothing", () => {
   assert.deepEqual(shed(shedder, [undefined, ask(3_000)], 2_900), []);
 });
 
+Deno.test("an ask that waits for a computation proves overload a turn earlier", () => {
+  const line = [undefined, ask(3_000)];
+  const blocking = () =>
+    Object.assign(new LoadShedder("shop"), { isBlocking: true });
+  assert.deepEqual(shed(moving(2_750, blocking()), line, 2_750), []);
+  assert.deepEqual(shed(moving(2_751, blocking()), line, 2_751), [1]);
+});
+
+Deno.test("after a proof, one later ask without time to spare is refused in three turns", () => {
+  const proven = () => {
+    const shedder = moving(2_900);
+    assert.deepEqual(shed(shedder, [undefined, ask(3_000)], 2_900), [1]);
+    return shedder;
+  };
+  // At 3,200 ms, these have 2,950 ms left: for 27 turns, two to spare, and the margin.
+  const line = Array(40).fill(ask(3_000, 3_150));
+  const shedder = proven();
+  assert.deepEqual(shed(shedder, line, 3_199), []);
+  assert.deepEqual(shed(proven(), line, 3_200), [27]);
+  assert.deepEqual(shed(shedder, line, 3_250), [26]);
+  assert.deepEqual(shed(shedder, line, 3_500), []);
+  assert.deepEqual(shed(shedder, line, 3_550), [23]);
+
+  const patient = ask(3_001, 3_150), earlier = ask(3_000, 2_900);
+  for (const other of [patient, earlier]) {
+    assert.deepEqual(shed(proven(), Array(40).fill(other), 3_200), []);
+  }
+  const emptied = proven();
+  shed(emptied, [undefined], 3_000);
+  assert.deepEqual(shed(emptied, line, 3_200), []);
+  assert.deepEqual(shed(proven(), line, 3_600), [], "it has stood still");
+});
+
 Deno.test("a line is searched once in 20 ms, or at once after the clock was set back", () => {
   const line = [undefined, ask(3_000)], shedder = moving(2_845);
   assert.deepEqual(shed(shedder, line, 2_845), []);

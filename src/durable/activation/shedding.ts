@@ -33,6 +33,7 @@ export class Shedding {
 
   constructor(shedder: LoadShedder, mailbox: Mailbox, turnLimit: TurnLimit) {
     this.#shedder = shedder;
+    shedder.isBlocking = true;
     this.#mailbox = mailbox;
     this.#turnLimit = turnLimit;
   }

@@ -7,6 +7,8 @@
  *    Those of them that can't finish in time are refused.
  * 2. If events then still come faster than they are served, the line is flooded. It stays short, and refuses the asks that
  *    would wait for long. This resembles CoDel, whose fixed target would refuse a burst of patient callers without the proof.
+ * 3. A slight excess makes no lasting flood, and would keep the line just too long for its callers. So a proof holds until the
+ *    line is empty or stands still. Meanwhile, every few turns, one later ask is refused if it would have no time to spare.
  *
  * A flood begins only in a line that has grown since its asks last had half of their time left. A pool of workers replaces
  * each ask that ends, so its line may slow down, but doesn't grow. It would answer each refusal with another ask, and so keep up
@@ -30,6 +32,12 @@ const SHARED_MS = 200;
 
 /** A flooded line has room for so many events behind the first, or for the work of so many ms. With less, its actor would often be idle. */
 const AHEAD_MIN = 1, AHEAD_MS_MIN = 50;
+
+/** The time to spare after a proof: so many turns, up to this part of the caller's time. More would refuse a pool that fits. */
+const SPARE_TURNS = 2, SPARE_SHARE = 0.1;
+
+/** Least number of turns between two such refusals. A pool replaces each refused ask at once, and would otherwise lose many. */
+const TIGHT_TURNS = 3;
 
 /** Timeouts are alike up to this multiple of each other. */
 const ALIKE = 1.2;
@@ -77,6 +85,8 @@ const none: readonly never[] = [];
 export class LoadShedder {
   /** For a line that takes several events at once: how long that may take, in ms. */
   batchMs = 0;
+  /** Whether the turns are computations. An answer then leaves only after its turn, and an ask can wait unread for a turn. */
+  isBlocking = false;
   /** Whether other actors wait behind the line. */
   isShared = false;
   /** For a line in which some asks wait far longer than others: the part of the proven timeout that its events must take for a flood. */
@@ -96,6 +106,8 @@ export class LoadShedder {
   #provenMs = 0;
   /** The same for the line that this one follows, and until when that holds. */
   #followed = { provenMs: 0, untilMs: -Infinity };
+  /** For rule 3: the timeout of the latest proof, and the time of the first. */
+  #heldProof: { readonly provenMs: number; readonly atMs: number } | undefined;
   /** When the line last had to refuse an ask. */
   #refusedAtMs = -Infinity;
   /** Asks that were made before this time may wait for long even in a flood; see `overflowed`. */
@@ -231,10 +243,16 @@ export class LoadShedder {
       this.#slack = Math.min(AWAY_SHARE * length, AWAY_MS / meanMs);
     }
     if (!isKnown) return none;
+    if (length <= 1 || !this.#isRecent(this.#searchedAtMs, nowMs)) {
+      this.#heldProof = undefined;
+    }
     this.#searchedAtMs = nowMs;
     this.#advance(nowMs);
-    const provenMs = this.#proof(line, deadlineOf, nowMs);
+    const newMs = this.#proof(line, deadlineOf, nowMs);
+    const tight = newMs > 0 ? none : this.#tightIn(line, deadlineOf, nowMs);
+    const provenMs = tight.length > 0 ? this.#heldProof!.provenMs : newMs;
     if (provenMs === 0) return none;
+    this.#heldProof = { provenMs, atMs: this.#heldProof?.atMs ?? nowMs };
     // It may have grown elsewhere: in a line that this one follows, or in pages without batches, whose asks all come late.
     const hasGrown = this.#floodMs > 0 || isFedLate ||
       length > this.#timelyLength + this.#slack + 1;
@@ -245,10 +263,9 @@ export class LoadShedder {
     const isLong = length * meanMs >= this.floodShare * provenMs;
     const begins = this.#provenMs === 0 && this.#hasExcess &&
       (this.isCapped || hasGrown && isLong);
-    if (begins) {
-      this.#shortFromMs = -Infinity;
-      this.#refusedAtMs = nowMs;
-    }
+    if (begins || tight.length > 0) this.#refusedAtMs = nowMs;
+    if (begins) this.#shortFromMs = -Infinity;
+    else if (tight.length > 0) return tight;
     const isFlooded = this.#provenMs > 0 || begins;
     if (isFlooded) this.#provenMs = provenMs;
     const refused: Item[] = [];
@@ -291,6 +308,10 @@ export class LoadShedder {
     return Math.max(MEMORY_MS, MEMORY_TURNS * meanMs, batchesMs);
   }
 
+  get #blockedMs(): number {
+    return this.isBlocking ? this.#pace.usualMs : 0;
+  }
+
   get #hasExcess(): boolean {
     return this.#excessMs >= this.#memoryMs / 2;
   }
@@ -319,7 +340,7 @@ export class LoadShedder {
       const { limitMs, untilMs } = ask, leftMs = untilMs - nowMs;
       const isAlike = this.#floodMs > 0 && limitMs <= ALIKE * provenMs;
       const isLate = isAlike && limitMs - leftMs > SHORT_MS ||
-        leftMs < this.#pace.meanMs + MARGIN_MS;
+        leftMs < this.#pace.meanMs + this.#blockedMs + MARGIN_MS;
       if (isLate) provenMs = Math.max(provenMs, limitMs);
     }
     return provenMs;
@@ -355,6 +376,29 @@ export class LoadShedder {
     }
     const neededMs = Math.max(waitMs, restMs) + this.#pace.usualMs + MARGIN_MS;
     return neededMs <= ask.untilMs - nowMs;
+  }
+
+  /** Returns the ask that rule 3 refuses now, if there is one. The first two stay, so that the actor isn't idle. */
+  #tightIn<Item>(
+    line: Iterable<Item>,
+    deadlineOf: (item: Item) => Deadline | undefined,
+    nowMs: number,
+  ): readonly Item[] {
+    const proof = this.#heldProof, { usualMs } = this.#pace;
+    if (!proof || nowMs - this.#refusedAtMs < TIGHT_TURNS * usualMs) {
+      return none;
+    }
+    let ahead = 0;
+    for (const item of line) {
+      const ask = ahead++ > AHEAD_MIN ? deadlineOf(item) : undefined;
+      if (!this.#mayRefuse(ask, proof.provenMs)) continue;
+      const { limitMs, untilMs } = ask;
+      if (untilMs - limitMs <= proof.atMs) continue;
+      const spareMs = Math.min(SPARE_TURNS * usualMs, SPARE_SHARE * limitMs);
+      const neededMs = ahead * usualMs + this.#blockedMs + MARGIN_MS;
+      if (neededMs + spareMs > untilMs - nowMs) return [item];
+    }
+    return none;
   }
 
   /** Lets time pass. A flood ends with its excess, or once the line has stayed short by itself. */

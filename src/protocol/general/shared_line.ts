@@ -228,7 +228,8 @@ export class Loads {
   }
 
   #newShedder(actor: string): LoadShedder {
-    return Object.assign(this.#host.newShedder(actor), { isShared: true });
+    const traits = { isShared: true, isBlocking: true };
+    return Object.assign(this.#host.newShedder(actor), traits);
   }
 
   /** Also forgets the actors that are far from hot. Their time stays in the total. */
