@@ -29,8 +29,8 @@ fc.configureGlobal({ numRuns: 10, seed: propertySeed });
 const { setTimeout, clearTimeout } = globalThis;
 const write = process.stdout.write.bind(process.stdout);
 
-/** Deno has no limit. This one is for tests that hang. */
-const patienceMs = 600_000;
+/** Deno has no limit. This one is for tests that hang. With all its seeds, one test can take over ten minutes. */
+const patienceMs = process.env.ROOKERY_SEEDS === "all" ? 3_600_000 : 600_000;
 
 /** The largest part of the tests that may be exceptions. */
 const exceptionsMax = 0.05;
