@@ -64,3 +64,34 @@ Deno.test("a batch that was answered in part can end on a node of 0.14.0", {
     assert.equal(context.n, 40);
   }
 });
+
+Deno.test(
+  "a host of 0.14.0 survives the check for another store, which refuses",
+  {
+    ignore: needsRelease(release),
+  },
+  async () => {
+    const old = await import(
+      pathToFileURL(`${releaseFolder(release)}/mod.ts`).href
+    );
+    const sim = simulation({ seed: 1 });
+    const start = ({ startNode }: typeof today, at: string): Promise<any> =>
+      sim.settle(startNode({
+        distribution: { cookie: "test" },
+        warnings: false,
+        durable: { store: new MemoryStore() },
+      }, slowHost(sim, at, 0, true).world));
+    const host = await start(old, "10.0.0.1"), crashes: unknown[] = [];
+    host.host("counter", createMachine({ on: { add: {} } }));
+    host.events.subscribe((event: any) => {
+      if (event.type === "actor_crashed") crashes.push(event);
+    });
+    const node = await start(today, "10.0.0.2");
+    await sim.advanceAsync(5_000);
+
+    const counter = node.actor("counter", "a"), refusal = /use another store/;
+    await assert.rejects(sim.settle(counter.enqueue({ type: "add" })), refusal);
+    await assert.rejects(sim.settle(node.count("counter")), refusal);
+    assert.deepEqual(crashes, []);
+  },
+);
