@@ -72,12 +72,10 @@ Deno.test("a line that has taken fewer than four turns refuses nothing", () => {
   assert.deepEqual(shed(shedder, [undefined, ask(3_000)], 2_900), []);
 });
 
-Deno.test("an ask that waits for a computation proves overload a turn earlier", () => {
+Deno.test("an ask that waits for a batch proves overload a turn earlier", () => {
   const line = [undefined, ask(3_000)];
-  const blocking = () =>
-    Object.assign(new LoadShedder("shop"), { isBlocking: true });
-  assert.deepEqual(shed(moving(2_750, blocking()), line, 2_750), []);
-  assert.deepEqual(shed(moving(2_751, blocking()), line, 2_751), [1]);
+  assert.deepEqual(shed(moving(2_750), line, 2_750, true), []);
+  assert.deepEqual(shed(moving(2_751), line, 2_751, true), [1]);
 });
 
 Deno.test("after a proof, one later ask without time to spare is refused in three turns", () => {

@@ -58,3 +58,35 @@ for (const [burst, gapMs] of [[400, 50], [60, 80]] as const) {
     assert(waitsMs.length > 20 && Math.max(...waitsMs) < 800, `${waitsMs}`);
   });
 }
+
+const tightPools = [
+  ["work", 18, 0, 0],
+  ["cpu", 21, 500, 0],
+  // This one is so tight that it still gets single refusals, but no flood.
+  ["cpu", 19, 0, 8],
+] as const;
+for (const [type, size, pauseMs, failedMax] of tightPools) {
+  Deno.test(`a pool that just fits recovers from a slow moment: ${size} workers, ${type}`, async () => {
+    const cluster = await startCluster({ isLocal: type === "work" });
+    const { sim, sleep, now } = cluster, outcomes: string[] = [];
+    let startMs = Infinity;
+    const isBetween = (fromMs: number, toMs: number) =>
+      now() >= startMs + fromMs && now() < startMs + toMs;
+    const stepMs = () => isBetween(4_000, 6_000) ? 200 : 100;
+    const [shop] = await cluster.run("named", cluster.shop(stepMs));
+    startMs = now();
+    const worker = async (_: unknown, n: number) => {
+      await sleep(50 * n);
+      while (isBetween(0, 40_000)) {
+        const isCounted = isBetween(36_000, Infinity);
+        const ask = shop.ask({ type, n }, { timeoutMs: 2_000 });
+        const outcome = await outcomeOf(ask);
+        if (isCounted) outcomes.push(outcome);
+        if (pauseMs > 0) await sleep(pauseMs);
+      }
+    };
+    await sim.settle(Promise.all(Array.from({ length: size }, worker)));
+    const failed = outcomes.filter((each) => each !== "answered").length;
+    assert(failed <= failedMax, JSON.stringify(tally(outcomes)));
+  });
+}

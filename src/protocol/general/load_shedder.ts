@@ -9,6 +9,7 @@
  *    would wait for long. This resembles CoDel, whose fixed target would refuse a burst of patient callers without the proof.
  * 3. A slight excess makes no lasting flood, and would keep the line just too long for its callers. So a proof holds until the
  *    line is empty or stands still. Meanwhile, every few turns, one later ask is refused if it would have no time to spare.
+ *    Each proof allows only so many of these refusals.
  *
  * A flood begins only in a line that has grown since its asks last had half of their time left. A pool of workers replaces
  * each ask that ends, so its line may slow down, but doesn't grow. It would answer each refusal with another ask, and so keep up
@@ -38,6 +39,9 @@ const SPARE_TURNS = 2, SPARE_SHARE = 0.1;
 
 /** Least number of turns between two such refusals. A pool replaces each refused ask at once, and would otherwise lose many. */
 const TIGHT_TURNS = 3;
+
+/** Limit of such refusals for one proof. The line of a pool is never empty, and would otherwise refuse asks for good. */
+const TIGHT_MAX = 64;
 
 /** Timeouts are alike up to this multiple of each other. */
 const ALIKE = 1.2;
@@ -106,8 +110,8 @@ export class LoadShedder {
   #provenMs = 0;
   /** The same for the line that this one follows, and until when that holds. */
   #followed = { provenMs: 0, untilMs: -Infinity };
-  /** For rule 3: the timeout of the latest proof, and the time of the first. */
-  #heldProof: { readonly provenMs: number; readonly atMs: number } | undefined;
+  /** For rule 3: the timeout of the latest proof, the time of the first, and how many more asks may be refused. */
+  #heldProof: { provenMs: number; atMs: number; left: number } | undefined;
   /** When the line last had to refuse an ask. */
   #refusedAtMs = -Infinity;
   /** Asks that were made before this time may wait for long even in a flood; see `overflowed`. */
@@ -248,11 +252,15 @@ export class LoadShedder {
     }
     this.#searchedAtMs = nowMs;
     this.#advance(nowMs);
-    const newMs = this.#proof(line, deadlineOf, nowMs);
-    const tight = newMs > 0 ? none : this.#tightIn(line, deadlineOf, nowMs);
-    const provenMs = tight.length > 0 ? this.#heldProof!.provenMs : newMs;
-    if (provenMs === 0) return none;
-    this.#heldProof = { provenMs, atMs: this.#heldProof?.atMs ?? nowMs };
+    const held = this.#heldProof;
+    const newMs = this.#proof(line, deadlineOf, nowMs, isBatch);
+    const tight = newMs > 0 ? none : this.#shedTight(line, deadlineOf, nowMs);
+    // Only the proof itself can find that the line has grown. Later refusals make the length of a pool's line vary.
+    if (newMs === 0 && (tight.length === 0 || this.#timelyLength > 0)) {
+      return tight;
+    }
+    const provenMs = newMs || held!.provenMs, atMs = held?.atMs ?? nowMs;
+    if (newMs > 0) this.#heldProof = { provenMs, atMs, left: TIGHT_MAX };
     // It may have grown elsewhere: in a line that this one follows, or in pages without batches, whose asks all come late.
     const hasGrown = this.#floodMs > 0 || isFedLate ||
       length > this.#timelyLength + this.#slack + 1;
@@ -263,9 +271,10 @@ export class LoadShedder {
     const isLong = length * meanMs >= this.floodShare * provenMs;
     const begins = this.#provenMs === 0 && this.#hasExcess &&
       (this.isCapped || hasGrown && isLong);
-    if (begins || tight.length > 0) this.#refusedAtMs = nowMs;
-    if (begins) this.#shortFromMs = -Infinity;
-    else if (tight.length > 0) return tight;
+    if (begins) {
+      this.#shortFromMs = -Infinity;
+      this.#refusedAtMs = nowMs;
+    } else if (tight.length > 0) return tight;
     const isFlooded = this.#provenMs > 0 || begins;
     if (isFlooded) this.#provenMs = provenMs;
     const refused: Item[] = [];
@@ -308,10 +317,6 @@ export class LoadShedder {
     return Math.max(MEMORY_MS, MEMORY_TURNS * meanMs, batchesMs);
   }
 
-  get #blockedMs(): number {
-    return this.isBlocking ? this.#pace.usualMs : 0;
-  }
-
   get #hasExcess(): boolean {
     return this.#excessMs >= this.#memoryMs / 2;
   }
@@ -325,12 +330,16 @@ export class LoadShedder {
    * The longest timeout that is too short for this line, or 0. The first ask has its turn now, and so proves nothing.
    *
    * Where all timeouts differ, those just above the proven one would keep a flooded line long. So a long wait proves them too.
+   * The answers of a batch leave only after its steps, so its asks are late a turn earlier.
    */
   #proof<Item>(
     line: Iterable<Item>,
     deadlineOf: (item: Item) => Deadline | undefined,
     nowMs: number,
+    isBatch: boolean,
   ): number {
+    const { meanMs, usualMs } = this.#pace;
+    const lateMs = meanMs + (isBatch ? usualMs : 0) + MARGIN_MS;
     const isFresh = this.#isRecent(this.#missedAtMs, nowMs);
     let provenMs = Math.max(this.#floodMs, isFresh ? this.#missedMs : 0);
     let ahead = this.#missedMs = 0;
@@ -340,7 +349,7 @@ export class LoadShedder {
       const { limitMs, untilMs } = ask, leftMs = untilMs - nowMs;
       const isAlike = this.#floodMs > 0 && limitMs <= ALIKE * provenMs;
       const isLate = isAlike && limitMs - leftMs > SHORT_MS ||
-        leftMs < this.#pace.meanMs + this.#blockedMs + MARGIN_MS;
+        leftMs < lateMs;
       if (isLate) provenMs = Math.max(provenMs, limitMs);
     }
     return provenMs;
@@ -378,8 +387,8 @@ export class LoadShedder {
     return neededMs <= ask.untilMs - nowMs;
   }
 
-  /** Returns the ask that rule 3 refuses now, if there is one. The first two stay, so that the actor isn't idle. */
-  #tightIn<Item>(
+  /** Counts and returns the ask that rule 3 refuses now, if there is one. The first two stay, so that the actor isn't idle. */
+  #shedTight<Item>(
     line: Iterable<Item>,
     deadlineOf: (item: Item) => Deadline | undefined,
     nowMs: number,
@@ -388,6 +397,7 @@ export class LoadShedder {
     if (!proof || nowMs - this.#refusedAtMs < TIGHT_TURNS * usualMs) {
       return none;
     }
+    const blockedMs = this.isBlocking ? usualMs : 0;
     let ahead = 0;
     for (const item of line) {
       const ask = ahead++ > AHEAD_MIN ? deadlineOf(item) : undefined;
@@ -395,8 +405,11 @@ export class LoadShedder {
       const { limitMs, untilMs } = ask;
       if (untilMs - limitMs <= proof.atMs) continue;
       const spareMs = Math.min(SPARE_TURNS * usualMs, SPARE_SHARE * limitMs);
-      const neededMs = ahead * usualMs + this.#blockedMs + MARGIN_MS;
-      if (neededMs + spareMs > untilMs - nowMs) return [item];
+      const neededMs = ahead * usualMs + blockedMs + MARGIN_MS;
+      if (neededMs + spareMs <= untilMs - nowMs) continue;
+      this.#refusedAtMs = nowMs;
+      if (--proof.left === 0) this.#heldProof = undefined;
+      return [item];
     }
     return none;
   }
