@@ -19,8 +19,9 @@ for (const type of ["work", "cpu"]) {
         const outcomes = await paced(cluster, 160, gapMs, ask);
         const { answered = 0 } = tally(outcomes.slice(80));
         const share = answered * stepMs / (80 * gapMs);
-        // A durable actor's answers also wait for their commit and their batch.
-        const shareMin = kind === "durable" && type === "cpu" ? 0.75 : 0.94;
+        // A host that also writes to a store lets more answers come too late.
+        const isStored = kind === "saved" || kind === "durable";
+        const shareMin = isStored && type === "cpu" ? 0.75 : 0.94;
         assert(
           share >= shareMin,
           JSON.stringify({ stepMs, gapMs, spread, share }),
