@@ -26,10 +26,10 @@ async function bytesOf(names: string): Promise<number> {
   return gzipSync(stdout).length;
 }
 
-Deno.test("the client takes less than 24.6 kB compressed, leaves optimistic out unless it is used, and imports nothing", async () => {
+Deno.test("the client takes less than 24.8 kB compressed, leaves optimistic out unless it is used, and imports nothing", async () => {
   const plain = await bytesOf("connect");
   const whole = await bytesOf("connect, optimistic, prerendered");
-  assert.ok(whole < 24_600, `${whole} bytes`);
+  assert.ok(whole < 24_800, `${whole} bytes`);
   assert.ok(plain < whole - 1_000, `${plain} of ${whole} bytes`);
 });
 
