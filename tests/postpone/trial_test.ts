@@ -9,7 +9,7 @@ for (const kind of someOf("postponing kinds", kinds)) {
   scenario(
     `postponed events fare as in the model (${kind})`,
     (seed) => playRounds(seed, kind),
-    { count: isFullRun ? 96 : 64 },
+    { count: isFullRun ? 96 : 64, known: kind === "saved" ? [243784542] : [] },
   );
 
   scenario(
@@ -21,6 +21,6 @@ for (const kind of someOf("postponing kinds", kinds)) {
   scenario(
     `pages get true answers from children and from timers that are due together (${kind})`,
     (seed) => playPages(seed, kind),
-    { count: 24 },
+    { count: 24, known: kind === "keyed" ? [3275626289] : [] },
   );
 }

@@ -129,6 +129,10 @@ export async function playPages(seed: number, kind: Kind): Promise<void> {
     const found = log.filter((entry) => entry.endsWith(` ${n}`));
     const story =
       `${site.way}: ${type} ${n} got ${outcome}, and logged [${found}]`;
+    if (!isPatient && outcome === "busy") {
+      assert.deepEqual(found, [], story);
+      continue;
+    }
     const hasLeft = !isPatient && outcome === "timeout";
     if (!hasLeft) {
       assert.equal(

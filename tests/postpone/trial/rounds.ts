@@ -245,7 +245,10 @@ class Rounds {
     }
     const abort = new AbortController();
     this.#aborts.set(event, abort);
-    this.#ask(event, { ...forever, signal: abort.signal });
+    // A kill withdraws an ask with an id too if a saved actor might have refused it, which it can't without a timeout.
+    const isKept = hasId && this.#cluster.kind === "saved";
+    const time = isKept ? { timeoutMs: Infinity } : forever;
+    this.#ask(event, { ...time, signal: abort.signal });
     if (waits && hasId && choice < 0.5) {
       // The repetition must not wait as a second event.
       this.#cluster.sim.clock.setTimeout(
