@@ -165,6 +165,22 @@ testStores(
   },
 );
 
+Deno.test("a reader finds an event whose row a retry has replaced since it read the state", async () => {
+  await using cluster = new Cluster("durable");
+  const { actor } = await cluster.run(shop()), { store } = cluster;
+  await fill(cluster, actor);
+  const outdated = [await store.load(id)];
+  const event = { type: "buy", n: 7, card: "secret" };
+  void outcomeOf(actor.ask(event, { id: "buy 7", ...patient }));
+  await cluster.advance(1_000);
+  const slow = intercepted(
+    store,
+    (call, method) => method === "load" && outdated.pop() || call(),
+  );
+  const { machine } = parseRecord((await loadWhole(slow, id))!.state);
+  assert.equal(Object.values(machine!.postponed!).flat().length, 40);
+});
+
 testStores(
   "a deletion erases the rows, and fails their callers",
   async (cluster, source) => {

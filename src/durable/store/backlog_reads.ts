@@ -1,8 +1,8 @@
 /**
  * Reads the rows of an actor's postponed events; see `format/backlog.ts`.
  *
- * They are read after the state, so a later append may have erased some. Those events no longer wait, and the state that
- * lacks them is outdated: the store accepts no append that is based on it.
+ * They are read after the state, so a later append may have erased some. Those events no longer wait, or have new rows after a
+ * retry. The state that lacks them is outdated: the store accepts no append that is based on it.
  *
  * @module
  */
@@ -16,6 +16,9 @@ import {
   wholeState,
 } from "../format/backlog.ts";
 import { parseRecord } from "../format/record.ts";
+
+/** How often `loadWhole` reads an actor whose rows change meanwhile. */
+const READS_MAX = 3;
 
 /** The rows that a state names, as far as they are there; undefined if it names none. */
 export async function readBacklog(
@@ -51,8 +54,13 @@ export async function loadWhole(
   store: DurableStore,
   id: string,
 ): Promise<StoredActor | undefined> {
-  const stored = await store.load(id);
-  return stored && await whole(store, id, stored);
+  for (let reads = 1;; reads++) {
+    const stored = await store.load(id);
+    if (!stored) return undefined;
+    const backlog = await readBacklog(store, id, stored);
+    if (backlog?.missing && reads < READS_MAX) continue;
+    return { ...stored, state: wholeState({ ...stored, backlog }) };
+  }
 }
 
 /** The same for a row that was loaded already. */
