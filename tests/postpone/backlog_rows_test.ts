@@ -175,7 +175,7 @@ Deno.test("a reader finds an event whose row a retry has replaced since it read 
   await cluster.advance(1_000);
   const slow = intercepted(
     store,
-    (call, method) => method === "load" && outdated.pop() || call(),
+    async (call, method) => method === "load" && outdated.pop() || await call(),
   );
   const { machine } = parseRecord((await loadWhole(slow, id))!.state);
   assert.equal(Object.values(machine!.postponed!).flat().length, 40);
