@@ -89,7 +89,7 @@ const none: readonly never[] = [];
 export class LoadShedder {
   /** For a line that takes several events at once: how long that may take, in ms. */
   batchMs = 0;
-  /** Whether the turns are computations. An answer then leaves only after its turn, and an ask can wait unread for a turn. */
+  /** Whether the turns are computations. An ask can then wait unread in its socket for a turn, which rule 3 allows for. */
   isBlocking = false;
   /** Whether other actors wait behind the line. */
   isShared = false;
