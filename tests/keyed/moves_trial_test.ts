@@ -22,18 +22,20 @@ for (const isSaved of [false, true]) {
     name: string,
     count: number,
     play: (seed: number) => Promise<string | undefined>,
+    known: number[] = [],
   ): void => {
     if (!someOf(name, kindsOf(name)).includes(isSaved)) return;
     scenario(
       isSaved ? `saved: ${name}` : name,
       async (seed) => assert.equal(await play(seed), undefined),
-      { count: isSaved ? count / 2 : count },
+      { known, count: isSaved ? count / 2 : count },
     );
   };
   check(
     "a random machine that moves does what plain XState does",
     isFullRun ? 120 : 32,
     (seed) => compare(seed, isSaved),
+    [4113789478],
   );
   check(
     "keys that call each other lose nothing while hosts come and go",

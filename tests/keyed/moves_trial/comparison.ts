@@ -104,6 +104,8 @@ async function runKey(
   // Links take no time, since a key's timers stand still while it is on the wire.
   const cluster = new Cluster(seed, isSaved, 0, 0), hosts: any[] = [];
   const outside = new Outside(), machine = randomMachine(seed, outside);
+  // A random machine may delay an event for itself that it doesn't know. Plain XState ignores that one too.
+  cluster.mayLose = ({ reason }) => reason === "no state handles it";
   outside.restarted = (name, isSameId) => {
     const isLate = cluster.stopAgesMs.some((ms) =>
       ms >= DRAIN_MS / 2 && ms <= DRAIN_MS
