@@ -105,7 +105,10 @@ async function checkRush(rush: Rush, seed: number): Promise<void> {
   const unevenMs = rush.slowShare ? slowMs : 0;
   // Each connection has a turn in each round, and an ask may wait for two rounds.
   const roundsMs = 250 + 2 * slowMs * (rush.nodes ?? 0);
-  const coldMsMax = Math.max(750, roundsMs) + slowMs + unevenMs +
+  // A few durable keys have a flood each, and so a turn of 40 ms in each round. The earlier call of a caller adds a third round.
+  const { kind, keys = 1 } = rush;
+  const turnsMs = kind === "durable" && keys <= 10 ? 250 + 3 * 40 * keys : 0;
+  const coldMsMax = Math.max(750, roundsMs, turnsMs) + slowMs + unevenMs +
     2 * (rush.delayMs ?? 0);
   assert(figures.goodput >= (unevenMs ? 85 : 90), `Too few answers: ${shown}`);
   // A page retries during the first half of its timeout, and its last attempt may be refused only at its turn.
