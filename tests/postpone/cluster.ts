@@ -218,7 +218,10 @@ export class Cluster implements AsyncDisposable {
     const pauses = () => isDone() || database?.isBusy === true;
     while (await clock.runUntilAsync(pauses, endMs - clock.nowMs())) {
       if (isDone()) return;
+      // A node that stops would otherwise take the clock for abandoned after 20 ms, and give up its handover.
+      clock.isAdvancing = () => true;
       await database!.idle();
+      Reflect.deleteProperty(clock, "isAdvancing");
     }
   }
 
