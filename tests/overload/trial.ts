@@ -57,7 +57,7 @@ export interface Figures {
   readonly coldMs: number;
 }
 
-const timeoutMs = 3_000, rushMs = 20_000;
+const timeoutMs = 3_000;
 const stepsMs = { work: 100, cpu: 20, limited: 20 };
 
 export function nameOf(rush: Rush): string {
@@ -129,6 +129,8 @@ export async function runRush(rush: Rush, seed: number): Promise<Figures> {
   });
   const { sim, now, sleep, chance } = cluster;
   const { stepMs, quickMs, slowMs } = stepsOf(rush);
+  // Ten seconds hold so few steps of a second that their number would decide the goodput.
+  const rushMs = slowMs > 500 ? 160_000 : 20_000;
   const names = Array.from({ length: keys }, (_, n) => `hot${n || ""}`);
   const effectsByKey = names.map((): number[] => []);
   const logic = (load === "limited" ? limiterOf : shopOf)(
