@@ -179,6 +179,7 @@ Deno.test("a reader finds an event whose row a retry has replaced since it read 
   );
   const { machine } = parseRecord((await loadWhole(slow, id))!.state);
   assert.equal(Object.values(machine!.postponed!).flat().length, 40);
+  assert.equal(await loadWhole(store, `${name}/absent`), undefined);
 });
 
 testStores(
