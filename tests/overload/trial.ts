@@ -105,7 +105,7 @@ async function checkRush(rush: Rush, seed: number): Promise<void> {
   const unevenMs = rush.slowShare ? slowMs : 0;
   // Each connection has a turn in each round, and an ask may wait for two rounds.
   const roundsMs = 250 + 2 * slowMs * (rush.nodes ?? 0);
-  // A few durable keys have a flood each, and so a turn of 40 ms in each round. The earlier call of a caller adds a third round.
+  // Each of a few overloaded durable keys takes 40 ms of a round. An ask behind its caller's earlier one waits up to three rounds.
   const { kind, keys = 1 } = rush;
   const turnsMs = kind === "durable" && keys <= 10 ? 250 + 3 * 40 * keys : 0;
   const coldMsMax = Math.max(750, roundsMs, turnsMs) + slowMs + unevenMs +
@@ -129,7 +129,7 @@ export async function runRush(rush: Rush, seed: number): Promise<Figures> {
   });
   const { sim, now, sleep, chance } = cluster;
   const { stepMs, quickMs, slowMs } = stepsOf(rush);
-  // Ten seconds hold so few steps of a second that their number would decide the goodput.
+  // A short rush has so few of these slow steps that chance would decide the goodput.
   const rushMs = slowMs > 500 ? 160_000 : 20_000;
   const names = Array.from({ length: keys }, (_, n) => `hot${n || ""}`);
   const effectsByKey = names.map((): number[] => []);
