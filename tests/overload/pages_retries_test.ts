@@ -209,7 +209,9 @@ for (const { kind, way } of someOf("a rush of pages with cuts", all)) {
       const pages = [];
       for (const _ of upTo(6)) pages.push((await site.page()).actor);
       const calls = [];
-      for (let n = 0; n < 300; n++) {
+      let refusals = 0;
+      // A cut turns refusals into `unavailable`, so a rush with many cuts goes on until enough have arrived.
+      for (let n = 0; n < (refusals > 20 ? 300 : 1_500); n++) {
         const page = Math.floor(random.next() * pages.length);
         // A `send` to an actor without a key resolves before it is processed.
         const isSend = kind !== "named" && random.next() < 0.05;
@@ -220,13 +222,10 @@ for (const { kind, way } of someOf("a rush of pages with cuts", all)) {
         calls.push(
           pages[page][isSend ? "send" : "ask"](buy(`${n}`), options).then(
             () => ({ n, page, isSend, code: "ok" }),
-            ({ code, isUncertain }: any) => ({
-              n,
-              page,
-              isSend,
-              code,
-              isUncertain,
-            }),
+            ({ code, isUncertain }: any) => {
+              if (code === "busy") refusals++;
+              return { n, page, isSend, code, isUncertain };
+            },
           ),
         );
         if (random.next() < 0.02) site.reroute(random.next() < 0.5 ? 0 : 1);
