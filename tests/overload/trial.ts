@@ -105,10 +105,7 @@ async function checkRush(rush: Rush, seed: number): Promise<void> {
   const unevenMs = rush.slowShare ? slowMs : 0;
   // Each connection has a turn in each round, and an ask may wait for two rounds.
   const roundsMs = 250 + 2 * slowMs * (rush.nodes ?? 0);
-  // Each of a few overloaded durable keys takes 40 ms of a round. An ask behind its caller's earlier one waits up to three rounds.
-  const { kind, keys = 1 } = rush;
-  const turnsMs = kind === "durable" && keys <= 10 ? 250 + 3 * 40 * keys : 0;
-  const coldMsMax = Math.max(750, roundsMs, turnsMs) + slowMs + unevenMs +
+  const coldMsMax = Math.max(750, roundsMs) + slowMs + unevenMs +
     2 * (rush.delayMs ?? 0);
   assert(figures.goodput >= (unevenMs ? 85 : 90), `Too few answers: ${shown}`);
   // A page retries during the first half of its timeout, and its last attempt may be refused only at its turn.

@@ -8,6 +8,7 @@
  */
 import { loadShedderFor } from "../../api/overload_listeners.ts";
 import type { Clock } from "../../ports/world.ts";
+import type { Deadline } from "../../protocol/general/load_shedder.ts";
 import { Loads } from "../../protocol/general/shared_line.ts";
 import {
   deadlineOf,
@@ -29,20 +30,25 @@ const FLOOD_SHARE = 3 / 4;
 const CAPPED_LENGTH = 448;
 
 /** An actor that waits for its turn. */
-interface Waiting {
+export interface Waiting {
   readonly id: string;
   readonly items: readonly Item[];
+  /** Whether it goes ahead of overloaded actors; see `Rounds`. Its asks then take a place in the line, but aren't refused. */
+  readonly hasPriority: boolean;
 }
 
 export class SharedShedding {
   readonly #node: string;
   readonly #clock: Clock;
+  readonly #refused: (id: string) => void;
   /** Undefined unless the replica is behind or a flood lasts, so that other turns read no clock. */
   #loads: Loads | undefined;
   /** Since when the replica is behind, by the wall clock. */
   #sinceMs = Infinity;
 
-  constructor(node: string, clock: Clock) {
+  /** `refused` learns of each turn that refuses an ask while the replica is behind. */
+  constructor(node: string, clock: Clock, refused: (id: string) => void) {
+    this.#refused = refused;
     this.#node = node;
     this.#clock = clock;
   }
@@ -59,7 +65,9 @@ export class SharedShedding {
 
   /** Notes the items whose steps a turn has just taken. */
   stepped(id: string, items: readonly Item[]): void {
-    if (!this.#loads?.isShared(id) || this.#sinceMs === Infinity) return;
+    if (this.#sinceMs === Infinity) return;
+    if (items.some(isShed)) this.#refused(id);
+    if (!this.#loads?.isShared(id)) return;
     const count = items.filter(isOpen).length;
     if (count === 0) return;
     this.#loads.shared.took(this.#clock.wallMs(), this.#sinceMs, count);
@@ -76,12 +84,18 @@ export class SharedShedding {
     }, HOT_SHARE);
     const { shared } = loads, line: MessageItem[] = [];
     if (!loads.heaviest(wallMs).includes(shared)) return;
-    for (const { id, items } of actors) {
-      if (loads.isShared(id)) line.push(...items.filter(isOpen));
+    const spared = new Set<MessageItem>();
+    for (const { id, items, hasPriority } of actors) {
+      if (!loads.isShared(id)) continue;
+      const open = items.filter(isOpen);
+      line.push(...open);
+      if (hasPriority) open.forEach((item) => spared.add(item));
     }
+    const refusable = (item: MessageItem): Deadline | undefined =>
+      spared.has(item) ? undefined : deadlineOf(item);
     shared.floodShare = FLOOD_SHARE;
     shared.isCapped = line.length >= CAPPED_LENGTH;
-    for (const item of shared.shed(line, deadlineOf, wallMs)) {
+    for (const item of shared.shed(line, refusable, wallMs)) {
       item.shedBy = shared;
     }
   }
