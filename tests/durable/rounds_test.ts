@@ -80,6 +80,14 @@ Deno.test("other actors pass the overloaded ones while those have two thirds of 
   actors.assertOrder(["a", "b", "y", "z", "woken", "x"]);
 });
 
+Deno.test("an actor with a backlog gets no priority, although it refuses nothing", () => {
+  const actors = new Actors();
+  actors.load(["x"], 30);
+  actors.load(["backlog"], 2, { refuses: false });
+  for (const name of ["x", "backlog", "a"]) actors.add(name);
+  actors.assertOrder(["a", "x", "backlog"]);
+});
+
 Deno.test("an overloaded actor keeps its place if others have much of the time", () => {
   const actors = new Actors();
   actors.load(["x"], 10);

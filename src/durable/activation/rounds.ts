@@ -4,14 +4,14 @@
  * 1. A round has the tasks that waited at its start. Called actors go first.
  * 2. A called actor finishes a turn that it has begun ahead of the rest of the round. So its caller waits for only one round.
  * 3. An actor is overloaded if it has lately refused an ask, and has had about 3 % of the time or more. While such actors together
- *    have two thirds of the time, all others have priority: they go ahead of the overloaded ones, without waiting for the next round.
+ *    have two thirds of the time, the others that have had less than 8 % have priority: they go first, without waiting for the next round.
  *
- * The others thus get at most a third of the time by their priority. All times are in ms of time in tasks.
+ * Priority thus gives them about a third of the time at most, unless a burst arrives at once. All times are in ms of time in tasks.
  *
  * @module
  */
 
-/** Usage decays exponentially with this time constant. The usage of all actors adds up to as much. */
+/** Usage decays exponentially with this time constant. On a busy replica, all usages add up to this value. */
 const DECAY_MS = 1_500;
 
 /** The least usage of an overloaded actor, and how long its latest refusal counts. */
@@ -19,6 +19,9 @@ const OVERLOADED_MS = 40, REFUSAL_MS = 3_000;
 
 /** Priority holds while the overloaded actors have so many times the usage of the others. */
 const RATIO = 2;
+
+/** An actor with this much usage gets no priority. With a backlog of sends, it would use up that of all others. */
+const PRIORITY_MS = 120;
 
 /** The time that an actor has lately used. Only `Rounds` changes it. */
 export interface Usage {
@@ -60,7 +63,8 @@ export class Rounds<Task> {
   }
 
   hasPriority(usage: Usage): boolean {
-    return this.#leadMs > 0 && !usage.isOverloaded;
+    return this.#leadMs > 0 && !usage.isOverloaded &&
+      this.#msOf(usage) < PRIORITY_MS;
   }
 
   /** `hasBegun` tells whether the task continues a turn. */
