@@ -75,8 +75,6 @@ Deno.test("other actors pass the overloaded ones while those have two thirds of 
   actors.add("x");
   actors.add("a", { isCalled: false });
   actors.add("b");
-  assert(actors.rounds.hasPriority(actors.usageOf("a")));
-  assert(!actors.rounds.hasPriority(actors.usageOf("x")));
   actors.assertOrder(["a", "b", "y", "z", "woken", "x"]);
 });
 

@@ -62,11 +62,6 @@ export class Rounds<Task> {
     return first.length + overloaded.length + woken.length;
   }
 
-  hasPriority(usage: Usage): boolean {
-    return this.#leadMs > 0 && !usage.isOverloaded &&
-      this.#msOf(usage) < PRIORITY_MS;
-  }
-
   /** `hasBegun` tells whether the task continues a turn. */
   add(task: Task, usage: Usage, isCalled: boolean, hasBegun: boolean): void {
     if (!hasBegun) {
@@ -74,7 +69,7 @@ export class Rounds<Task> {
         this.#msOf(usage) >= OVERLOADED_MS;
     }
     if (isCalled && hasBegun && this.length > 0) this.#begun.push(task);
-    else if (this.hasPriority(usage)) this.#next.first.push(task);
+    else if (this.#hasPriority(usage)) this.#next.first.push(task);
     else if (!isCalled) this.#next.woken.push(task);
     else this.#next[this.#leadMs > 0 ? "overloaded" : "first"].push(task);
   }
@@ -113,6 +108,11 @@ export class Rounds<Task> {
     yield* woken.toReversed();
     if (!mayPass) yield* this.#next.first;
     yield* this.#next.overloaded;
+  }
+
+  #hasPriority(usage: Usage): boolean {
+    return this.#leadMs > 0 && !usage.isOverloaded &&
+      this.#msOf(usage) < PRIORITY_MS;
   }
 
   #beginRound(): void {

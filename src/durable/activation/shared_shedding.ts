@@ -8,7 +8,6 @@
  */
 import { loadShedderFor } from "../../api/overload_listeners.ts";
 import type { Clock } from "../../ports/world.ts";
-import type { Deadline } from "../../protocol/general/load_shedder.ts";
 import { Loads } from "../../protocol/general/shared_line.ts";
 import {
   deadlineOf,
@@ -30,11 +29,9 @@ const FLOOD_SHARE = 3 / 4;
 const CAPPED_LENGTH = 448;
 
 /** An actor that waits for its turn. */
-export interface Waiting {
+interface Waiting {
   readonly id: string;
   readonly items: readonly Item[];
-  /** Whether it goes ahead of overloaded actors; see `Rounds`. Its asks then take a place in the line, but aren't refused. */
-  readonly hasPriority: boolean;
 }
 
 export class SharedShedding {
@@ -48,9 +45,9 @@ export class SharedShedding {
 
   /** `refused` learns of each turn that refuses an ask while the replica is behind. */
   constructor(node: string, clock: Clock, refused: (id: string) => void) {
-    this.#refused = refused;
     this.#node = node;
     this.#clock = clock;
+    this.#refused = refused;
   }
 
   /** Notes new messages. */
@@ -84,18 +81,12 @@ export class SharedShedding {
     }, HOT_SHARE);
     const { shared } = loads, line: MessageItem[] = [];
     if (!loads.heaviest(wallMs).includes(shared)) return;
-    const spared = new Set<MessageItem>();
-    for (const { id, items, hasPriority } of actors) {
-      if (!loads.isShared(id)) continue;
-      const open = items.filter(isOpen);
-      line.push(...open);
-      if (hasPriority) open.forEach((item) => spared.add(item));
+    for (const { id, items } of actors) {
+      if (loads.isShared(id)) line.push(...items.filter(isOpen));
     }
-    const refusable = (item: MessageItem): Deadline | undefined =>
-      spared.has(item) ? undefined : deadlineOf(item);
     shared.floodShare = FLOOD_SHARE;
     shared.isCapped = line.length >= CAPPED_LENGTH;
-    for (const item of shared.shed(line, refusable, wallMs)) {
+    for (const item of shared.shed(line, deadlineOf, wallMs)) {
       item.shedBy = shared;
     }
   }
