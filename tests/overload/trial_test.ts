@@ -1,5 +1,6 @@
+import assert from "node:assert/strict";
 import { kinds } from "./cluster.ts";
-import { type Rush, testRushes } from "./trial.ts";
+import { runRush, type Rush, testRushes } from "./trial.ts";
 
 const plain = { via: "remote", load: "cpu", factor: 2, hasIds: false } as const;
 const page = { via: "page", load: "cpu", factor: 5, hasIds: false } as const;
@@ -53,4 +54,15 @@ testRushes({
   "random timeouts": kinds.flatMap((kind) =>
     loads.map((load) => ({ ...plain, kind, load, timeoutsMs: [1_000, 5_000] }))
   ),
+});
+
+Deno.test("a long line that a run of quick steps makes look timely still gets a flood", async () => {
+  const figures = await runRush(
+    { ...plain, kind: "durable", slowShare: 0.05 },
+    47,
+  );
+  assert(
+    figures.goodput >= 85 && figures.timeouts <= 2,
+    JSON.stringify(figures),
+  );
 });

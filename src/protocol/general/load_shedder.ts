@@ -238,7 +238,7 @@ export class LoadShedder {
       if (!ask || ask.untilMs > nowMs) length++;
       if (!ask) continue;
       // Such a line looks timely only while its asks are new.
-      const isBurst = isKnown && length * usualMs > ask.limitMs;
+      const isBurst = isKnown && length * meanMs > ask.limitMs;
       isTimely &&= !isBurst && !isHalfOver(ask, nowMs);
       isFedLate = isFedLate !== false && isHalfOver(ask, this.#offeredAtMs);
     }
