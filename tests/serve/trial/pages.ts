@@ -14,6 +14,8 @@ interface Call {
   readonly user: string;
   readonly n: number;
   readonly event: any;
+  /** An ask with a timeout of its own, which is short enough for a page to refuse it behind earlier events. */
+  readonly isHurried: boolean;
   isOver: boolean;
   error?: any;
   /** The program has repeated it. */
@@ -104,7 +106,8 @@ export function pagesOf(trial: Trial, cluster: Cluster, network: Network) {
         ...fields,
       },
       { user, n } = page;
-    const made: Call = { user, n, event, isOver: false };
+    const isHurried = isAsk && "timeoutMs" in options;
+    const made: Call = { user, n, event, isHurried, isOver: false };
     const attempt = async (options: object) => {
       const answer = await page.room[isAsk ? "ask" : "send"](event, options);
       if (isAsk && event.type === "echo") {
@@ -129,7 +132,7 @@ export function pagesOf(trial: Trial, cluster: Cluster, network: Network) {
 
   function checkCalls(counted: readonly string[]): void {
     const last = new Map<string, number>();
-    for (const { user, n, event, isOver, error, isAgain } of calls) {
+    for (const { user, n, event, isOver, error, isAgain, isHurried } of calls) {
       const name = `${user}:${n}`, at = counted.indexOf(name);
       const what = `${name} (${text(event)}, ${
         error ? `${error.code}, ${error.message}` : "succeeded"
@@ -148,7 +151,8 @@ export function pagesOf(trial: Trial, cluster: Cluster, network: Network) {
       // Failures need a cause: a refusal, a death, or the end of the time.
       const isOdd = event.forbidden || event.fickle || event.type === "ignored";
       check(
-        !error || isOdd || hasDeaths && !isDurable || error.code === "timeout",
+        !error || isOdd || hasDeaths && !isDurable ||
+          error.code === "timeout" || isHurried && error.code === "busy",
         `${what} failed without a cause`,
       );
       // A durable actor may still take an event whose call has given up.
