@@ -90,3 +90,26 @@ for (const [type, size, pauseMs, failedMax] of tightPools) {
     assert(failed <= failedMax, JSON.stringify(tally(outcomes)));
   });
 }
+
+Deno.test("a pool that starts while some steps are slow gets no busy once they are even", async () => {
+  const cluster = await startCluster({ isLocal: true });
+  const { sim, sleep, now, chance } = cluster, outcomes: string[] = [];
+  let startMs = Infinity;
+  const stepMs = () =>
+    now() >= startMs + 6_000 ? 100 : chance() < 0.25 ? 800 : 30;
+  const [shop] = await cluster.run("named", cluster.shop(stepMs));
+  for (let n = 0; n < 30; n++) await sim.settle(shop.ask({ type: "work", n }));
+  startMs = now();
+  const worker = async (_: unknown, n: number) => {
+    await sleep(1_000 * n / 24);
+    while (now() < startMs + 24_000) {
+      const isCounted = now() > startMs + 18_000;
+      const ask = shop.ask({ type: "work", n }, { timeoutMs: 3_000 });
+      const outcome = await outcomeOf(ask);
+      if (isCounted) outcomes.push(outcome);
+      if (outcome !== "answered") await sleep(200);
+    }
+  };
+  await sim.settle(Promise.all(Array.from({ length: 24 }, worker)));
+  assert.deepEqual(new Set(outcomes), new Set(["answered"]));
+});

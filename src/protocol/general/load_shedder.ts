@@ -49,6 +49,9 @@ const ALIKE = 1.2;
 /** So much of a pool may be outside its line: one ask, and this part of the others, up to the work of so many ms. */
 const AWAY_SHARE = 0.1, AWAY_MS = 250;
 
+/** Up to this length, the work in a line is judged by the usual turn. By the mean, a few slow turns would make a pool a burst. */
+const POOL_MAX = 128;
+
 /** How long a line remembers an excess: in ms, or in turns, or in batches or slow turns, if those take longer. */
 const MEMORY_MS = 1_000, MEMORY_TURNS = 10, MEMORY_BATCHES = 4;
 
@@ -238,7 +241,8 @@ export class LoadShedder {
       if (!ask || ask.untilMs > nowMs) length++;
       if (!ask) continue;
       // Such a line looks timely only while its asks are new.
-      const isBurst = isKnown && length * meanMs > ask.limitMs;
+      const turnMs = length > POOL_MAX ? meanMs : usualMs;
+      const isBurst = isKnown && length * turnMs > ask.limitMs;
       isTimely &&= !isBurst && !isHalfOver(ask, nowMs);
       isFedLate = isFedLate !== false && isHalfOver(ask, this.#offeredAtMs);
     }
