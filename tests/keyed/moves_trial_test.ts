@@ -41,6 +41,7 @@ for (const isSaved of [false, true]) {
     "keys that call each other lose nothing while hosts come and go",
     32,
     (seed) => new Society(seed, isSaved).play(),
+    [625021062],
   );
   for (const [name, scene] of scenesFor(isSaved)) {
     check(name, 16, (seed) => playScene(scene, seed, isSaved));
