@@ -5,6 +5,7 @@
  */
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
+import { setTimeout as sleep } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { countPages } from "../../src/processes/typed/watching_pages.ts";
@@ -102,6 +103,17 @@ function messagesOf(random: Random, epoch: string) {
     )();
   }
   return { pick, request, onSocket };
+}
+
+/** The engine itself may hold an object for a moment, as while it compiles in the background. A leak outlasts all collections. */
+async function countKept(callers: WeakRef<any>[], id: string): Promise<number> {
+  setFlagsFromString("--expose-gc");
+  for (let collections = 1;; collections++) {
+    runInNewContext("gc")();
+    const { length } = callers.filter((caller) => caller.deref()?.id === id);
+    if (length === 0 || collections === 20) return length;
+    await sleep(50);
+  }
 }
 
 scenario(
@@ -231,12 +243,7 @@ scenario(
     );
     assert.deepEqual([timers.size, followers, world.present], [0, [0, 0], []]);
     bodies.length = 0;
-    setFlagsFromString("--expose-gc");
-    runInNewContext("gc")();
-    assert.equal(
-      callers.filter((caller: any) => caller.deref()?.id === "bob").length,
-      0,
-    );
+    assert.equal(await countKept(callers, "bob"), 0);
 
     isRevoked = false;
     for (const _ of numbers(limits.streamsPerCaller)) {
