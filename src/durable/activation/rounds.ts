@@ -6,7 +6,7 @@
  * 3. An actor is overloaded if it has lately refused an ask, and has had about 3 % of the time or more. While such actors together
  *    have two thirds of the time, the others that have had less than 8 % have priority: they go first, without waiting for the next round.
  *
- * Priority thus gives them about a third of the time at most, unless a burst arrives at once. All times are in ms of time in tasks.
+ * Priority thus gives them about a third of the time at most, unless a burst arrives at once. Only the time spent in tasks counts, in ms.
  *
  * @module
  */
