@@ -283,6 +283,6 @@ for (const kind of someOf("live lists", ["durable", "saved"])) {
   scenario(
     `live lists of ${kind} actors equal fresh reads`,
     (seed) => trial(seed, kind === "saved"),
-    { count: 12 },
+    { count: 12, known: kind === "durable" ? [678899232] : [] },
   );
 }

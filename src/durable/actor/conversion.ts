@@ -5,7 +5,7 @@
  */
 import type { FieldValue } from "../../api/durable_lists.ts";
 import type { Terms } from "../../ports/coordination.ts";
-import type { Listed, StoredActor } from "../../ports/store.ts";
+import type { Listed, StoredActor, StoredStatus } from "../../ports/store.ts";
 import type { References } from "../../wire/values/encode.ts";
 import { stateText } from "../../xstate/machine_nodes.ts";
 import type { HostedType } from "./hosted_type.ts";
@@ -14,6 +14,7 @@ import { changedTerms, failingTerms, fieldsOf } from "./terms.ts";
 import type { Problem } from "./turn.ts";
 
 export interface Conversion {
+  readonly status: StoredStatus;
   readonly value: string;
   readonly terms: Terms;
   readonly fields: Readonly<Record<string, FieldValue>>;
@@ -48,13 +49,17 @@ export function restored(
   }, stored);
 }
 
-/** Returns the error if the state doesn't fit the machine, and undefined if the actor was deleted. */
+/**
+ * Describes the stored state, which may be newer than the row. Returns the error if the state doesn't fit the machine, and
+ * undefined if the actor was deleted.
+ */
 export function conversionOf(
-  { id, status, terms: before = {} }: Listed,
+  row: Listed,
   stored: StoredActor | undefined,
   type: HostedType,
   references: References,
 ): Conversion | { readonly error: unknown } | undefined {
+  const { id, seq, terms: before = {} } = row;
   let actor: LoadedActor;
   try {
     actor = type.asyncContext.run(() => restored(id, type, stored, references));
@@ -63,6 +68,7 @@ export function conversionOf(
   }
   if (!actor.exists) return undefined;
   const { snapshot, bookkeeping } = actor, problems: Problem[] = [];
+  const { status } = stored?.seq === seq ? row : actor;
   const isFailing = Object.keys(failingTerms).some((name) => name in before);
   delete bookkeeping.indexed;
   const terms = type.asyncContext.run(() =>
@@ -77,5 +83,5 @@ export function conversionOf(
   ) ?? {};
   const { indexed } = bookkeeping, value = stateText(snapshot.value);
   const { fields } = fieldsOf(terms, undefined, indexed);
-  return { value, terms, fields, indexed, problems };
+  return { status, value, terms, fields, indexed, problems };
 }
