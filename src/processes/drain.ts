@@ -8,13 +8,11 @@
  * @module
  */
 import { ActorError } from "../api/actor_error.ts";
+import { Polling } from "../ports/polling.ts";
 import { waitUpTo } from "../ports/wait_up_to.ts";
 import type { Clock } from "../ports/world.ts";
 import { Atom, Tuple } from "../wire/etf/mod.ts";
 import type { RunningActors } from "./actors.ts";
-
-/** Time between two checks for running work, in ms. Counting it as it comes and goes would slow down every call. */
-const CHECK_MS = 10;
 
 /** Resolves when the work is done, or after `limitMs`. Returns undefined if there is nothing to wait for. */
 export function drain(
@@ -30,12 +28,8 @@ export function drain(
   if (callers.length === 0 && !actors.isWorking && !isSending()) {
     return undefined;
   }
-  let isOver = false, timer: unknown;
-  const waitWhile = async (isTrue: () => boolean): Promise<void> => {
-    while (!isOver && isTrue()) {
-      await new Promise((next) => timer = clock.setTimeout(next, CHECK_MS));
-    }
-  };
+  // Counting the work as it comes and goes would slow down every call.
+  const polling = new Polling(clock);
   const finish = async (): Promise<void> => {
     const released = actors.access.globalNames?.release();
     if (released) await released;
@@ -43,13 +37,23 @@ export function drain(
       callers.map(({ node }) => roundTrip(actors, node, limitMs)),
     );
     actors.handBack();
-    await waitWhile(() => actors.isWorking);
-    await waitWhile(messaging.watchSent());
+    await polling.waitWhile(() => actors.isWorking);
+    await polling.waitWhile(messaging.watchSent());
   };
-  return waitUpTo(finish(), limitMs, clock).finally(() => {
-    isOver = true;
-    clock.clearTimeout(timer);
-  });
+  return waitUpTo(finish(), limitMs, clock).finally(() => polling.end());
+}
+
+/**
+ * Waits for the work that spawned actors have begun since their drain, for example on the last events of hosted actors.
+ * Resolves to whether there was any, and it has ended in time.
+ */
+export async function awaitLateWork(
+  actors: RunningActors,
+  polling: Polling,
+): Promise<boolean> {
+  return actors.isAnyWorking &&
+    await polling.waitWhile(() => actors.isAnyWorking) &&
+    await polling.waitWhile(actors.access.messaging.watchSent());
 }
 
 async function roundTrip(
