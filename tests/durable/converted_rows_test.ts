@@ -18,15 +18,25 @@ function jobOf(version: string, open: string) {
       [open]: { on: { set: { actions }, end: { actions, target: "over" } } },
       over: { type: "final" },
     },
-  });
+  } as Untyped);
 }
 
 const team = ({ context }: Untyped) => context.team;
 const owner = ({ context }: Untyped) => context.owner;
 
+function cluster() {
+  const sim = simulation({ seed: 1 });
+  const start = (address: string, store: Untyped): Promise<Untyped> =>
+    sim.settle(startNode(
+      { name: `web@${address}`, topologies: {}, durable: { store } },
+      sim.host(address),
+    ));
+  return { sim, start };
+}
+
 /** Two versions side by side. `listAcross` lets the old one change the actor right after the new one has read its row. */
 async function deployment(change: "index" | "state") {
-  const sim = simulation({ seed: 1 }), store = new MemoryStore();
+  const { sim, start } = cluster(), store = new MemoryStore();
   let afterList: (() => Promise<unknown>) | undefined;
   const slow = intercepted(store, async (call, method, [query]) => {
     const result = await call(), run = afterList;
@@ -36,11 +46,6 @@ async function deployment(change: "index" | "state") {
     }
     return result;
   });
-  const start = (address: string, store: Untyped): Promise<Untyped> =>
-    sim.settle(startNode(
-      { name: `web@${address}`, topologies: {}, durable: { store } },
-      sim.host(address),
-    ));
   const old = await start("10.0.0.1", store);
   old.host("job", jobOf("1", "open"), {
     index: { team, owner, phase: ({ context }: Untyped) => context.phase },
@@ -117,4 +122,28 @@ Deno.test("a converted row matches by a field that only another host declares", 
   const event = { type: "set", to: { team: "b" } };
   const rows = await it.listAcross(event, { where: { owner: "ann" } });
   assert.deepEqual(rows.map(({ state }: Untyped) => state), ["active"]);
+});
+
+Deno.test("list and count agree on an idle actor until its new value is noticed", async () => {
+  const { sim, start } = cluster(), store = new MemoryStore();
+  const old = await start("10.0.0.1", store);
+  old.host("job", jobOf("1", "open"), { index: { team } });
+  // The last one lies beyond the sample that a new host compares.
+  await sim.settle(Promise.all([...keysUpTo(2_000), "last"].map((key) => {
+    const to = { team: key === "last" ? "Ops" : "z" };
+    return old.actor("job", key).ask({ type: "set", to });
+  })));
+  await sim.advanceAsync(3_000);
+  const node = await start("10.0.0.2", store);
+  node.host("job", jobOf("1", "open"), {
+    index: { owner, team: (it: Untyped) => team(it).toLowerCase() },
+  });
+  await sim.advanceAsync(3_000);
+  const where = { team: "Ops" };
+  const [count, { actors }]: Untyped = await sim.settle(Promise.all([
+    node.count("job", { where }),
+    node.list("job", { where, fields: true }),
+  ]));
+  assert.deepEqual([count, actors.length], [1, 1]);
+  await sim.settle(Promise.all([old.stop(), node.stop()]));
 });
