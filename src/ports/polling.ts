@@ -13,24 +13,29 @@ export class Polling {
   readonly #clock: Clock;
   #isOver = false;
   #timer: unknown;
+  #wake: (() => void) | undefined;
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  /** Resolves to true when the condition no longer holds, and to false if `end` was called before. */
-  async waitWhile(isTrue: () => boolean): Promise<boolean> {
-    while (!this.#isOver && isTrue()) {
-      await new Promise((next) =>
-        this.#timer = this.#clock.setTimeout(next, CHECK_MS)
-      );
-    }
-    return !this.#isOver;
+  get isOver(): boolean {
+    return this.#isOver;
   }
 
-  /** Leaves no timer behind. A wait that is under way never resolves. */
+  /** Resolves when the condition no longer holds, or `end` is called. */
+  async waitWhile(isTrue: () => boolean): Promise<void> {
+    while (!this.#isOver && isTrue()) {
+      await new Promise<void>((next) => {
+        this.#wake = next;
+        this.#timer = this.#clock.setTimeout(next, CHECK_MS);
+      });
+    }
+  }
+
   end(): void {
     this.#isOver = true;
     this.#clock.clearTimeout(this.#timer);
+    this.#wake?.();
   }
 }

@@ -45,15 +45,15 @@ export function drain(
 
 /**
  * Waits for the work that spawned actors have begun since their drain, for example on the last events of hosted actors.
- * Resolves to whether there was any, and it has ended in time.
+ * Returns undefined if there is none.
  */
-export async function awaitLateWork(
+export function awaitLateWork(
   actors: RunningActors,
   polling: Polling,
-): Promise<boolean> {
-  return actors.isAnyWorking &&
-    await polling.waitWhile(() => actors.isAnyWorking) &&
-    await polling.waitWhile(actors.access.messaging.watchSent());
+): Promise<void> | undefined {
+  if (!actors.isAnyWorking) return undefined;
+  return polling.waitWhile(() => actors.isAnyWorking)
+    .then(() => polling.waitWhile(actors.access.messaging.watchSent()));
 }
 
 async function roundTrip(

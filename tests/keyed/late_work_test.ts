@@ -1,14 +1,16 @@
 /**
  * A node that stops waits for the work of spawned actors, also if a hosted actor causes that work while the node stops.
- * The work can still call hosted actors. The stop ends soon after it, and at the latest after `drain_ms`.
+ * The work can still call hosted actors, and keys are handed over, awaited and saved meanwhile. The stop ends soon after
+ * the last work, and at the latest after `drain_ms`.
  */
 import assert from "node:assert/strict";
 import { startNode } from "rookery";
 import { MemoryStore } from "rookery/durable";
 import { simulation } from "rookery/sim";
 import { assign, createMachine, fromPromise, sendTo } from "xstate";
-import { scenario } from "../support/sim_scenario.ts";
+import { keysUpTo } from "../durable/fleet.ts";
 import type { Untyped } from "../durable/workers_cases.ts";
+import { scenario } from "../support/sim_scenario.ts";
 
 const kinds = {
   durable: {},
@@ -22,11 +24,13 @@ async function shop(
   kind: object,
   count: number,
   mailMs: number,
+  settings = {},
 ) {
   const sim = simulation({ seed }), store = new MemoryStore();
   const sleep = (ms: number) =>
-    new Promise((end) => ms < Infinity && sim.clock.setTimeout(end, ms));
+    new Promise<void>((end) => ms < Infinity && sim.clock.setTimeout(end, ms));
   const told: string[] = [], sent: string[] = [], nodes: Untyped[] = [];
+  const shipped: string[] = [];
   let sentAtMs = 0;
 
   async function start(): Promise<Untyped> {
@@ -38,6 +42,7 @@ async function shop(
       warnings: false,
       distribution: { cookie: "biscuit", connect },
       durable: { store },
+      ...settings,
     }, sim.host(address)));
     const mail = fromPromise(async ({ input: key, signal }: Untyped) => {
       await sleep(mailMs);
@@ -84,7 +89,15 @@ async function shop(
     const order = createMachine({
       initial: "new",
       states: {
-        new: { on: { pay: "charging" } },
+        new: { on: { pay: "charging", ship: "shipping", cancel: "cancelled" } },
+        cancelled: {},
+        shipping: {
+          invoke: {
+            src: fromPromise(() => sleep(800)),
+            onDone: { target: "shipped", actions: () => shipped.push(address) },
+          },
+        },
+        shipped: {},
         charging: {
           invoke: {
             src: fromPromise(({ input }: Untyped) =>
@@ -111,7 +124,7 @@ async function shop(
   while (nodes.length < count) await start();
   await sim.advanceAsync(3_000);
   return {
-    ...{ sim, told, sent, nodes, start },
+    ...{ sim, store, told, sent, shipped, nodes, start },
     pay: (key: string, ms: number) =>
       sim.settle(nodes[0].actor("order", key).ask({ type: "pay", key, ms })),
     sentAtMs: () => sentAtMs,
@@ -140,7 +153,7 @@ for (const [name, kind] of Object.entries(kinds)) {
     { count: 32 },
   );
 
-  Deno.test(`work that a ${name} actor causes during a stop gets no more than drain_ms`, async () => {
+  Deno.test(`work that ${name} actors cause during a stop gets no more than drain_ms`, async () => {
     const it = await shop(1, kind, 1, Infinity);
     await it.pay("a", 1_000);
     const sinceMs = it.sim.clock.nowMs();
@@ -154,3 +167,59 @@ for (const [name, kind] of Object.entries(kinds)) {
     await it.stop(it.nodes[0]);
   });
 }
+
+for (const name of ["saved", "in-memory"] as const) {
+  Deno.test(`a stop finishes the work that ${name} actors begin while a spawned one is awaited`, async () => {
+    const it = await shop(1, kinds[name], 1, 1_000), [node] = it.nodes;
+    await it.pay("a", 500);
+    const stopped = node.stop();
+    await it.sim.advanceAsync(1_200);
+    await it.sim.settle(node.actor("order", "b").ask({ type: "ship" }));
+    await it.sim.settle(stopped);
+    assert.equal(it.shipped.length, 1);
+  });
+
+  Deno.test(`a stop finishes the work that a durable actor gives to ${name} ones`, async () => {
+    const it = await shop(1, kinds[name], 1, 0), [node] = it.nodes;
+    const src = fromPromise(() =>
+      new Promise<void>((end) => it.sim.clock.setTimeout(end, 500))
+    );
+    const actions = () => node.actor("order", "a").send({ type: "ship" });
+    node.host(
+      "payment",
+      createMachine({ invoke: { src, onDone: { actions } } }),
+    );
+    await it.sim.settle(node.actor("payment", "a").create());
+    await it.stop(node);
+    assert.equal(it.shipped.length, 1);
+  });
+}
+
+Deno.test("a host that joins while a spawned actor is awaited gets the keys", async () => {
+  const it = await shop(1, kinds["in-memory"], 1, 3_500);
+  await it.pay("a", 500);
+  const stopped = it.nodes[0].stop();
+  await it.sim.advanceAsync(1_000);
+  const next = await it.start();
+  await it.sim.advanceAsync(1_500);
+  const orders = keysUpTo(20).map((key) => next.actor("order", key));
+  await it.sim.settle(
+    Promise.all(orders.map((order) => order.ask({ type: "cancel" }))),
+  );
+  await it.sim.settle(stopped);
+  for (const order of orders) {
+    const { value }: Untyped = await it.sim.settle(order.snapshot());
+    assert.equal(value, "cancelled");
+  }
+  await it.stop(next);
+});
+
+Deno.test("changes are saved before a wait that may use up drain_ms", async () => {
+  const it = await shop(1, kinds.saved, 1, Infinity, { drain_ms: 5_000 });
+  await it.pay("a", 500);
+  const stopped = it.nodes[0].stop();
+  await it.sim.advanceAsync(1_000);
+  const rows = await it.store.list({ type: "order", limit: 1 });
+  assert.equal(rows[0]?.value, "paid");
+  await it.sim.settle(stopped);
+});
