@@ -13,29 +13,23 @@ export class Polling {
   readonly #clock: Clock;
   #isOver = false;
   #timer: unknown;
-  #wake: (() => void) | undefined;
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  get isOver(): boolean {
-    return this.#isOver;
-  }
-
-  /** Resolves when the condition no longer holds, or `end` is called. */
+  /** Resolves when the condition no longer holds, or at once after `end`. */
   async waitWhile(isTrue: () => boolean): Promise<void> {
     while (!this.#isOver && isTrue()) {
-      await new Promise<void>((next) => {
-        this.#wake = next;
-        this.#timer = this.#clock.setTimeout(next, CHECK_MS);
-      });
+      await new Promise((next) =>
+        this.#timer = this.#clock.setTimeout(next, CHECK_MS)
+      );
     }
   }
 
+  /** Leaves no timer behind. A wait that is under way never resolves. */
   end(): void {
     this.#isOver = true;
     this.#clock.clearTimeout(this.#timer);
-    this.#wake?.();
   }
 }

@@ -43,19 +43,6 @@ export function drain(
   return waitUpTo(finish(), limitMs, clock).finally(() => polling.end());
 }
 
-/**
- * Waits for the work that spawned actors have begun since their drain, for example on the last events of hosted actors.
- * Returns undefined if there is none.
- */
-export function awaitLateWork(
-  actors: RunningActors,
-  polling: Polling,
-): Promise<void> | undefined {
-  if (!actors.isAnyWorking) return undefined;
-  return polling.waitWhile(() => actors.isAnyWorking)
-    .then(() => polling.waitWhile(actors.access.messaging.watchSent()));
-}
-
 async function roundTrip(
   actors: RunningActors,
   node: string,

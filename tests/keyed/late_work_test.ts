@@ -1,14 +1,13 @@
 /**
  * A node that stops waits for the work of spawned actors, also if a hosted actor causes that work while the node stops.
- * The work can still call hosted actors, and keys are handed over, awaited and saved meanwhile. The stop ends soon after
- * the last work, and at the latest after `drain_ms`.
+ * The work can still call hosted actors. The stop ends soon after it, and at the latest after `drain_ms`.
+ * The last host of a saved or in-memory type doesn't wait, since it would take new work.
  */
 import assert from "node:assert/strict";
 import { startNode } from "rookery";
 import { MemoryStore } from "rookery/durable";
 import { simulation } from "rookery/sim";
 import { assign, createMachine, fromPromise, sendTo } from "xstate";
-import { keysUpTo } from "../durable/fleet.ts";
 import type { Untyped } from "../durable/workers_cases.ts";
 import { scenario } from "../support/sim_scenario.ts";
 
@@ -24,14 +23,12 @@ async function shop(
   kind: object,
   count: number,
   mailMs: number,
-  settings = {},
 ) {
   const sim = simulation({ seed }), store = new MemoryStore();
   const sleep = (ms: number) =>
     new Promise<void>((end) => ms < Infinity && sim.clock.setTimeout(end, ms));
   const told: string[] = [], sent: string[] = [], nodes: Untyped[] = [];
-  const shipped: string[] = [];
-  let sentAtMs = 0;
+  let lastWorkMs = 0;
 
   async function start(): Promise<Untyped> {
     const address = `10.0.0.${nodes.length + 1}`;
@@ -42,14 +39,13 @@ async function shop(
       warnings: false,
       distribution: { cookie: "biscuit", connect },
       durable: { store },
-      ...settings,
     }, sim.host(address)));
     const mail = fromPromise(async ({ input: key, signal }: Untyped) => {
       await sleep(mailMs);
       if (signal.aborted) return;
       await node.actor("order", key).ask({ type: "mailed" });
       sent.push(key);
-      sentAtMs = sim.clock.nowMs();
+      lastWorkMs = sim.clock.nowMs();
     });
     const mailer = node.spawn(
       `mailer${nodes.push(node)}`,
@@ -89,15 +85,7 @@ async function shop(
     const order = createMachine({
       initial: "new",
       states: {
-        new: { on: { pay: "charging", ship: "shipping", cancel: "cancelled" } },
-        cancelled: {},
-        shipping: {
-          invoke: {
-            src: fromPromise(() => sleep(800)),
-            onDone: { target: "shipped", actions: () => shipped.push(address) },
-          },
-        },
-        shipped: {},
+        new: { on: { pay: "charging" } },
         charging: {
           invoke: {
             src: fromPromise(({ input }: Untyped) =>
@@ -124,10 +112,10 @@ async function shop(
   while (nodes.length < count) await start();
   await sim.advanceAsync(3_000);
   return {
-    ...{ sim, store, told, sent, shipped, nodes, start },
+    ...{ sim, told, sent, nodes },
     pay: (key: string, ms: number) =>
       sim.settle(nodes[0].actor("order", key).ask({ type: "pay", key, ms })),
-    sentAtMs: () => sentAtMs,
+    lastWorkMs: () => lastWorkMs,
     stop: (node: Untyped) => sim.settle(node.stop()),
   };
 }
@@ -138,88 +126,59 @@ for (const [name, kind] of Object.entries(kinds)) {
     async (seed) => {
       const { random } = simulation({ seed }).host("10.0.1.1");
       const below = (count: number) => Math.floor(random.next() * count);
-      const it = await shop(seed, kind, 1 + below(2), 1 + below(500));
+      const count = name === "durable" ? 1 + below(2) : 2;
+      const it = await shop(seed, kind, count, 1 + below(500));
       const keys = Array.from({ length: 1 + below(5) }, (_, at) => `o${at}`);
       for (const key of keys) await it.pay(key, 200 + below(1_500));
-      for (const node of it.nodes) {
-        // Of two hosts that stop together, neither takes calls.
-        await it.sim.advanceAsync(20);
-        await it.stop(node);
-      }
+      const sinceMs = it.sim.clock.nowMs();
+      await it.stop(it.nodes.shift());
+      assert.ok(
+        it.sim.clock.nowMs() - Math.max(sinceMs, it.lastWorkMs()) < 500,
+      );
+      await it.sim.advanceAsync(5_000);
       assert.deepEqual(it.told.toSorted(), keys);
       assert.deepEqual(it.sent.toSorted(), keys);
-      assert.ok(it.sim.clock.nowMs() - it.sentAtMs() < 500);
+      for (const node of it.nodes) await it.stop(node);
     },
     { count: 32 },
   );
-
-  Deno.test(`work that ${name} actors cause during a stop gets no more than drain_ms`, async () => {
-    const it = await shop(1, kind, 1, Infinity);
-    await it.pay("a", 1_000);
-    const sinceMs = it.sim.clock.nowMs();
-    await it.stop(it.nodes.pop());
-    const tookMs = it.sim.clock.nowMs() - sinceMs;
-    assert.ok(tookMs >= 5_000 && tookMs < 5_200, `${tookMs} ms`);
-    if (name === "in-memory") return;
-    const order = (await it.start()).actor("order", "a");
-    const { value }: Untyped = await it.sim.settle(order.snapshot());
-    assert.equal(value, "paid");
-    await it.stop(it.nodes[0]);
-  });
 }
 
-for (const name of ["saved", "in-memory"] as const) {
-  Deno.test(`a stop finishes the work that ${name} actors begin while a spawned one is awaited`, async () => {
-    const it = await shop(1, kinds[name], 1, 1_000), [node] = it.nodes;
-    await it.pay("a", 500);
-    const stopped = node.stop();
-    await it.sim.advanceAsync(1_200);
-    await it.sim.settle(node.actor("order", "b").ask({ type: "ship" }));
-    await it.sim.settle(stopped);
-    assert.equal(it.shipped.length, 1);
-  });
-
-  Deno.test(`a stop finishes the work that a durable actor gives to ${name} ones`, async () => {
-    const it = await shop(1, kinds[name], 1, 0), [node] = it.nodes;
-    const src = fromPromise(() =>
-      new Promise<void>((end) => it.sim.clock.setTimeout(end, 500))
-    );
-    const actions = () => node.actor("order", "a").send({ type: "ship" });
-    node.host(
-      "payment",
-      createMachine({ invoke: { src, onDone: { actions } } }),
-    );
-    await it.sim.settle(node.actor("payment", "a").create());
-    await it.stop(node);
-    assert.equal(it.shipped.length, 1);
-  });
+/** How long the first node takes to stop, while orders charge for 1 s. */
+async function stopMs(it: Awaited<ReturnType<typeof shop>>): Promise<number> {
+  for (const key of "abcdef") await it.pay(key, 1_000);
+  const sinceMs = it.sim.clock.nowMs();
+  await it.stop(it.nodes[0]);
+  return it.sim.clock.nowMs() - sinceMs;
 }
 
-Deno.test("a host that joins while a spawned actor is awaited gets the keys", async () => {
-  const it = await shop(1, kinds["in-memory"], 1, 3_500);
-  await it.pay("a", 500);
-  const stopped = it.nodes[0].stop();
-  await it.sim.advanceAsync(1_000);
-  const next = await it.start();
-  await it.sim.advanceAsync(1_500);
-  const orders = keysUpTo(20).map((key) => next.actor("order", key));
-  await it.sim.settle(
-    Promise.all(orders.map((order) => order.ask({ type: "cancel" }))),
-  );
-  await it.sim.settle(stopped);
-  for (const order of orders) {
-    const { value }: Untyped = await it.sim.settle(order.snapshot());
-    assert.equal(value, "cancelled");
-  }
-  await it.stop(next);
+Deno.test("work that begins during a stop gets no more than drain_ms", async () => {
+  const ms = await stopMs(await shop(1, kinds.durable, 1, Infinity));
+  assert.ok(ms >= 5_000 && ms < 5_200, `${ms} ms`);
 });
 
-Deno.test("changes are saved before a wait that may use up drain_ms", async () => {
-  const it = await shop(1, kinds.saved, 1, Infinity, { drain_ms: 5_000 });
-  await it.pay("a", 500);
-  const stopped = it.nodes[0].stop();
-  await it.sim.advanceAsync(1_000);
-  const rows = await it.store.list({ type: "order", limit: 1 });
-  assert.equal(rows[0]?.value, "paid");
-  await it.sim.settle(stopped);
+Deno.test("the last host of a saved type saves its keys without that wait", async () => {
+  const ms = await stopMs(await shop(1, kinds.saved, 1, Infinity));
+  assert.ok(ms < 1_200, `${ms} ms`);
+});
+
+Deno.test("a poller that reports to another node doesn't hold a stop", async () => {
+  const it = await shop(1, kinds.durable, 2, 0), [node] = it.nodes;
+  const src = fromPromise(() =>
+    new Promise<void>((end) => it.sim.clock.setTimeout(end, 100))
+  );
+  const actions = () => node.actor("mailer2").send({ type: "polled" });
+  node.spawn(
+    "poller",
+    createMachine({
+      initial: "pausing",
+      states: {
+        pausing: { after: { 20: "polling" } },
+        polling: { invoke: { src, onDone: { target: "pausing", actions } } },
+      },
+    }),
+  );
+  const ms = await stopMs(it);
+  assert.ok(ms < 1_500, `${ms} ms`);
+  await it.stop(it.nodes[1]);
 });
