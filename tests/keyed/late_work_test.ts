@@ -1,7 +1,7 @@
 /**
  * A node that stops waits for the work of spawned actors, also if a hosted actor causes that work while the node stops.
  * The work can still call hosted actors. The stop ends soon after it, and at the latest after `drain_ms`.
- * The last host of a saved or in-memory type doesn't wait, since it would take new work.
+ * The last host of a type doesn't wait, since it would take new work.
  */
 import assert from "node:assert/strict";
 import { startNode } from "rookery";
@@ -126,7 +126,7 @@ for (const [name, kind] of Object.entries(kinds)) {
     async (seed) => {
       const { random } = simulation({ seed }).host("10.0.1.1");
       const below = (count: number) => Math.floor(random.next() * count);
-      const count = name === "durable" ? 1 + below(2) : 2;
+      const count = 2 + below(2);
       const it = await shop(seed, kind, count, 1 + below(500));
       const keys = Array.from({ length: 1 + below(5) }, (_, at) => `o${at}`);
       for (const key of keys) await it.pay(key, 200 + below(1_500));
@@ -153,13 +153,23 @@ async function stopMs(it: Awaited<ReturnType<typeof shop>>): Promise<number> {
 }
 
 Deno.test("work that begins during a stop gets no more than drain_ms", async () => {
-  const ms = await stopMs(await shop(1, kinds.durable, 1, Infinity));
+  const ms = await stopMs(await shop(1, kinds.durable, 2, Infinity));
   assert.ok(ms >= 5_000 && ms < 5_200, `${ms} ms`);
 });
 
-Deno.test("the last host of a saved type saves its keys without that wait", async () => {
-  const ms = await stopMs(await shop(1, kinds.saved, 1, Infinity));
-  assert.ok(ms < 1_200, `${ms} ms`);
+for (const [name, kind] of Object.entries(kinds)) {
+  Deno.test(`the last host of ${name} actors stops without that wait`, async () => {
+    const ms = await stopMs(await shop(1, kind, 1, Infinity));
+    assert.ok(ms < 1_200, `${ms} ms`);
+  });
+}
+
+Deno.test("the wait ends when the node becomes the last host", async () => {
+  const it = await shop(1, kinds.durable, 2, Infinity);
+  it.sim.clock.setTimeout(() => void it.nodes[1].stop(), 2_000);
+  const ms = await stopMs(it);
+  assert.ok(ms > 1_500 && ms < 3_500, `${ms} ms`);
+  await it.stop(it.nodes[1]);
 });
 
 Deno.test("a poller that reports to another node doesn't hold a stop", async () => {
