@@ -152,9 +152,9 @@ async function stopMs(it: Awaited<ReturnType<typeof shop>>): Promise<number> {
   return it.sim.clock.nowMs() - sinceMs;
 }
 
-Deno.test("work that begins during a stop gets no more than drain_ms", async () => {
+Deno.test("work that begins during a stop leaves a tenth of drain_ms for the last events", async () => {
   const ms = await stopMs(await shop(1, kinds.durable, 2, Infinity));
-  assert.ok(ms >= 5_000 && ms < 5_200, `${ms} ms`);
+  assert.ok(ms >= 4_500 && ms < 4_700, `${ms} ms`);
 });
 
 for (const [name, kind] of Object.entries(kinds)) {
@@ -191,4 +191,24 @@ Deno.test("a poller that reports to another node doesn't hold a stop", async () 
   const ms = await stopMs(it);
   assert.ok(ms < 1_500, `${ms} ms`);
   await it.stop(it.nodes[1]);
+});
+
+Deno.test("without late work, an unreachable recipient doesn't hold a stop", async () => {
+  const it = await shop(1, kinds.durable, 3, 0), [node] = it.nodes;
+  const src = fromPromise(() =>
+    new Promise<void>((end) => it.sim.clock.setTimeout(end, 500))
+  );
+  const actions = () => node.actor("mailer3").send({ type: "paid" });
+  const payment = createMachine({ invoke: { src, onDone: { actions } } });
+  for (const host of it.nodes.slice(0, 2)) host.host("payment", payment);
+  await it.sim.advanceAsync(3_000);
+  for (const key of "abcdef") {
+    await it.sim.settle(node.actor("payment", key).create());
+  }
+  it.sim.clock.setTimeout(() => it.sim.network.partition([["10.0.0.3"]]), 100);
+  const sinceMs = it.sim.clock.nowMs();
+  await it.stop(node);
+  const ms = it.sim.clock.nowMs() - sinceMs;
+  assert.ok(ms > 300 && ms < 3_000, `${ms} ms`);
+  for (const other of it.nodes.slice(1)) await it.stop(other);
 });
