@@ -147,3 +147,44 @@ Deno.test("list and count agree on an idle actor until its new value is noticed"
   assert.deepEqual([count, actors.length], [1, 1]);
   await sim.settle(Promise.all([old.stop(), node.stop()]));
 });
+
+Deno.test("a row that is converted only for a missing field must still match", async () => {
+  const { sim, start } = cluster(), store = new MemoryStore();
+  let change: object | undefined;
+  const slow = intercepted(store, async (call, method, [query]) => {
+    const result = await call(), to = change;
+    if (method === "list" && (query as Untyped).status && to) {
+      change = undefined;
+      await set("1", to);
+    }
+    return result;
+  });
+  // The field is filled in before a host without it comes, so searches trust the rows.
+  const node = await start("10.0.0.2", slow);
+  node.host("job", jobOf("1", "open"), { index: { team, owner } });
+  await sim.settle(Promise.all(
+    keysUpTo(120).map((key) =>
+      node.actor("job", `other${key}`).ask({ type: "set", to: { team: "z" } })
+    ),
+  ));
+  await sim.advanceAsync(3_000);
+  const old = await start("10.0.0.1", store);
+  const set = (key: string, to: object) =>
+    old.actor("job", key).ask({ type: "set", to });
+  old.host("job", jobOf("1", "open"), { index: { team } });
+  await sim.advanceAsync(10_000);
+  const options = { status: "active", where: { team: "a" }, fields: true };
+  for (
+    const [to, fields] of [
+      [{ owner: "bob" }, [{ team: "a", owner: "bob" }]],
+      [{ team: "b" }, []],
+    ] as const
+  ) {
+    // The old host writes the row without its owner.
+    await sim.settle(set("1", { team: "a" }));
+    change = to;
+    const { actors }: Untyped = await sim.settle(node.list("job", options));
+    assert.deepEqual(actors.map((row: Untyped) => row.fields), fields);
+  }
+  await sim.settle(Promise.all([old.stop(), node.stop()]));
+});
